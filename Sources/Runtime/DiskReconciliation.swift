@@ -16,6 +16,8 @@ struct DiskReconciliation {
     var remote = RemoteFiles()
     /// After a restore: where the files of sources are. Neither a backup nor a vault has the links to them.
     var sourcePaths: [FileID: String] = [:]
+    /// Whether the records are of another time than the files may be.
+    var isAfterRestore = false
 
     /// How many bytes of each file are hashed at most, to find pieces that are on disk but not in the database. The
     /// node records new pieces once a second, so pieces that arrived in the last second before a stop may have no
@@ -37,9 +39,11 @@ struct DiskReconciliation {
         var (batch, incomplete, returned, lost) = ([Holding](), [Holding](), [Holding](), [Holding]())
         let table = FileTableBuilder(own: own)
         let (lengths, orphans) = (survey?.take(), folder.orphans())
+        let shared = isAfterRestore ? try shareContents(of: lengths?.ids ?? folder.files(), orphans: orphans) : []
         try database.visitHoldings { stored throws(StorageError) in
             var holding = stored
-            if holding.isOwn, orphans.contains(holding.file) && takeBack(&holding) || linkAgain(&holding) {
+            let isBack = holding.isOwn && orphans.contains(holding.file) && (try? folder.takeBack(holding.file)) == true
+            if (isBack || shared.contains(holding.file)) && examine(&holding) || holding.isOwn && linkAgain(&holding) {
                 returned.append(holding)
             }
             try check(&holding, length: lengths?[holding.file])
@@ -60,12 +64,43 @@ struct DiskReconciliation {
         return (files, incomplete)
     }
 
-    /// A restored node sets a file aside when a member reports newer terms. If it then catches up with records that have
-    /// these terms, it needs the bytes again.
-    private func takeBack(_ holding: inout Holding) -> Bool {
+    /// Gives missing posted files the bytes of others with the same content, as a backup has them if a private link was made or
+    /// renewed after it. Returns the files that have got bytes.
+    /// - Parameter orphans: these come back by their own IDs.
+    private func shareContents(of found: [FileID], orphans: Set<FileID>) throws -> Set<FileID> {
+        let spare = folder.spareFiles()
+        guard !found.isEmpty || !spare.isEmpty else { return [] }
+        var (missing, lengths, unrecorded) = ([Bytes32: [FileID]](), Set<ByteCount>(), Set(found))
+        try database.visitHoldings { holding in
+            let (file, posting) = (holding.file, holding.manifest.value.posting)
+            guard unrecorded.remove(file) == nil, holding.isOwn, !orphans.contains(file), remote[file] == nil,
+                sourcePaths[file] == nil
+            else { return true }
+            missing[posting.sha256, default: []].append(file)
+            lengths.insert(posting.length)
+            return true
+        }
+        guard !missing.isEmpty else { return [] }
+        var shared: Set<FileID> = []
+        func offer(_ path: String) {
+            guard let sha256 = PieceFolder.sha256(at: path, ifLengthIsAmong: lengths) else { return }
+            for file in missing.removeValue(forKey: sha256) ?? [] where (try? folder.share(path, with: file)) != nil {
+                shared.insert(file)
+            }
+        }
+        try database.visitHoldings { holding in
+            if holding.sha256.flatMap({ missing[$0] }) != nil { offer(folder.path(of: holding.file)) }
+            return !missing.isEmpty
+        }
+        for path in spare + unrecorded.map(folder.path(of:)) where !missing.isEmpty { offer(path) }
+        return shared
+    }
+
+    /// Finds the sound pieces of bytes that have come back. A restored node sets a file aside when a member reports newer terms,
+    /// and needs it again if it then catches up with records that have these terms.
+    private func examine(_ holding: inout Holding) -> Bool {
         let manifest = holding.manifest.value
-        guard (try? folder.takeBack(holding.file)) == true, let (sha256, damaged) = try? folder.examine(manifest)
-        else { return false }
+        guard let (sha256, damaged) = try? folder.examine(manifest) else { return false }
         holding.pieces = Bitfield(count: holding.pieces.count)
         for piece in Set(manifest.pieces.indices).subtracting(damaged) { holding.pieces.insert(piece..<piece + 1) }
         holding.sha256 = damaged.isEmpty ? sha256 : nil

@@ -44,6 +44,51 @@ import Testing
         #expect(try reconciliation.restoreFiles(of: own).incomplete.map(\.pieces.isEmpty) == [true])
     }
 
+    enum Place: CaseIterable { case posted, leftover, unrecorded, retired, setAside }
+
+    @Test(arguments: Place.allCases, [false, true])
+    func `after a restore, a private file gets the bytes that the disk has under another ID`(
+        place: Place, isSame: Bool
+    ) throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: "renewed-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let data = try DataDirectory(creating: path)
+        let (database, folder) = (try Database(at: data.databasePath), try PieceFolder(at: data.filesPath))
+        let content = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+        let files = try folder.ingest([isSame ? content : content.reversed(), content])
+        let manifests = try zip(files, [Bytes32(1, 0, 0, 0), Bytes32(2, 0, 0, 0)]).map { file, key in
+            let posting = Posting(
+                file: FileID(of: file.digests.fileID, withKey: key), publisher: NodeID(.zero),
+                length: file.digests.length, name: "a", mediaType: "a/b", sha256: file.sha256, audience: .network,
+                keyHash: key, replicas: 0, postedAt: WallTime(milliseconds: 1), expires: nil, sequence: 1)
+            return Manifest(posting: try #require(posting), pieces: file.digests.pieces)
+        }
+        let holdings = manifests.map { manifest in
+            let isHere = manifest == manifests[0]
+            return Holding(
+                manifest: Verified(checked: manifest), pieces: Bitfield(count: manifest.pieces.count, full: isHere),
+                sha256: isHere ? manifest.posting.sha256 : nil, isOwn: true)
+        }
+        let (old, new) = (manifests[0].file, manifests[1].file)
+        try folder.commit([(files[0], old)])
+        try database.write([.holding(.holding(holdings[1]))])
+        if place == .posted || place == .leftover { try database.write([.holding(.holding(holdings[0]))]) }
+        if place == .leftover { try database.write([.holding(.removed(old))]) }
+        if place == .retired { try folder.retire(old) }
+        if place == .setAside { try folder.setAside(old) }
+
+        let reconciliation = DiskReconciliation(
+            folder: folder, database: database, logger: Logger(label: "test"), isAfterRestore: true)
+        #expect(try reconciliation.restoreFiles(of: NodeID(.zero)).incomplete.map(\.file) == (isSame ? [] : [new]))
+
+        try folder.discard(old)
+        try folder.discardRetired(at: SystemClock.wallTime + .seconds(60))
+        #expect(folder.spareFiles().count == ([.posted, .leftover].contains(place) ? 0 : 1))
+        try folder.discardRetired(at: SystemClock.wallTime + .seconds(3600))
+        #expect(folder.spareFiles().count == ([.unrecorded, .setAside].contains(place) ? 1 : 0))
+        #expect(FileManager.default.contents(atPath: folder.path(of: new)) == (isSame ? Data(content) : nil))
+    }
+
     @Test(arguments: [false, true])
     func `a posted file that was set aside comes back, as far as it is sound`(isDamaged: Bool) throws {
         let path = FileManager.default.temporaryDirectory.appending(path: "orphans-\(UUID().uuidString)").path

@@ -110,7 +110,7 @@ struct ActionExecutor: Sendable {
             logger.log(notice)
             guard case .endedSinceBackup(let file, let name, let isSetAside) = notice else { break }
             alerts.raiseEndedSinceBackup(name)
-            if isSetAside { fileStore.setAside(file, called: name) }
+            if isSetAside { fileStore.setAside(file, called: name) } else { fileStore.retire(file) }
         }
     }
 

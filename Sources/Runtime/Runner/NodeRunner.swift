@@ -110,9 +110,10 @@ struct NodeRunner {
         }
         folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
+        let isAfterRestore = vaultState.isRestored || opened.hasCaughtUp
         let reconciliation = DiskReconciliation(
             folder: folder, database: database, logger: logger, survey: survey, remote: remote,
-            sourcePaths: vaultState.isRestored || opened.hasCaughtUp ? try database.pathsInSourceFolders() : [:])
+            sourcePaths: isAfterRestore ? try database.pathsInSourceFolders() : [:], isAfterRestore: isAfterRestore)
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
         let (files, incomplete) = try reconciliation.restoreFiles(of: identity.nodeID)
@@ -282,7 +283,7 @@ struct NodeRunner {
             inbox: inbox, folder: folder, allowance: allowance, settings: settings, limits: limits,
             alerts: alerts, writeQueue: writeQueue, routing: routing, bill: network.bill, clock: clock,
             checkedClock: checkedClock,
-            suspensions: suspensions, supported: supportedCopies)
+            suspensions: suspensions, supported: supportedCopies, gate: library.gate)
         let (opening, opened) = AsyncStream.makeStream(of: Void.self)
         let console = try AdminServer(
             operator: operations, accounts: website, statistics: website, dataDirectory: settings.data, logger: logger

@@ -251,10 +251,18 @@ final class FileStore: Sendable {
                 + "name begins with .potluck-. The node no longer needs it, and does not delete it.\n"
             attempt(nil, when: .damage) { () throws(StorageError) in try self.folder.setAside(file, leaving: note) }
         }
+        move(file) { () throws(StorageError) in try self.folder.setAside(file) }
+    }
+
+    /// Keeps a file's bytes for a while, since newer records may have the same content under another ID.
+    func retire(_ file: FileID) {
+        move(file) { () throws(StorageError) in try self.folder.retire(file) }
+    }
+
+    private func move(_ file: FileID, by work: @escaping @Sendable () throws(StorageError) -> Void) {
         queue.async {
             self.attempt(nil, when: .damage) { () throws(StorageError) in
-                guard self.folder.target(of: file) == nil, try self.folder.length(of: file) != nil else { return }
-                try self.folder.setAside(file)
+                if self.folder.target(of: file) == nil, try self.folder.length(of: file) != nil { try work() }
             }
         }
     }

@@ -2,6 +2,7 @@ import Allowance
 import CLinux
 import Catalogue
 import Edge
+import Library
 import Membership
 import Operations
 import Overlay
@@ -26,6 +27,7 @@ struct PeriodicTasks: Service {
     let checkedClock: CheckedClock
     let suspensions: SuspensionWatch
     let supported: SupportedCopies
+    let gate: CatchUpGate
 
     /// The alerts that do not make the periodic checks run more often; all other alerts do. Frequent checks would not
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
@@ -110,6 +112,7 @@ struct PeriodicTasks: Service {
                     Task { try? await writeQueue.perform { try checkedClock.save(in: $0) } }
                 }
                 checkDisk(isFirst: isFirst)
+                if !gate.defersDeletions { try? folder.discardRetired(at: SystemClock.wallTime) }
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)
                 Self.check(allowance, limits.current, alerts, at: SystemClock.wallTime)

@@ -337,6 +337,47 @@ def without_copies(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("a second `post` makes a public link", node.succeed("post", str(folder / "secret.bin")) != link, True)
 
 
+def renewed_links(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    """After the backup, its files get new private links, of which no member has copies."""
+    node, member = nodes
+    backup = str(folder / "old.tar")
+    posts = {"renewed": (["--private"], ["--replace"]), "hidden": ([], ["--replace"]), "twice": ([], [])}
+    contents = {name: write(folder / name, LENGTH) for name in posts}
+
+    def post(name: str, *options: str) -> str:
+        return node.succeed("post", "--replicas", "0", *options, str(folder / name))
+
+    def is_saved() -> bool:
+        return bool((view := node.ask("status")["recovery"])["holders"]) and "unsavedSince" not in view
+
+    def outcome(link: str, name: str) -> str | int:
+        # The node starts again when it catches up.
+        with suppress(OSError):
+            return "gone" if (reading := Reading(link).finish()).status in (404, 410) else reading.outcome(contents[name])
+        return "no answer"
+
+    def outcomes() -> list[tuple[str | int, str | int]]:
+        return [(outcome(old[name], name), outcome(new[name], name)) for name in posts]
+
+    old = {name: post(name, *first) for name, (first, _) in posts.items()}
+    until(TIMEOUT, is_saved, "all is saved")
+    node.succeed("backup", backup)
+    new = {name: post(name, "--private", *second) for name, (_, second) in posts.items()}
+    until(TIMEOUT, is_saved, "the new links are saved")
+    erase(node)
+    node.succeed("restore", "--used", "1GB", backup)
+    start(node)
+    wanted = [("gone", "right"), ("gone", "right"), ("right", "right")]
+    with suppress(Broken):
+        until(TIMEOUT, lambda: outcomes() == wanted, "the new links work")
+    figures.expect("the old and the new links", outcomes(), wanted)
+
+    until(TIMEOUT, is_saved, "all is saved after the restore")
+    member.stop()
+    node.succeed("lists", "friends", "--add", member.name)
+    figures.expect("`status` knows that no member has a new setting", "unsavedSince" in node.ask("status")["recovery"], True)
+
+
 def with_source(nodes: list[Node], folder: Path, figures: Figures) -> None:
     node, member = nodes
     root, backup = folder / "downloads", str(folder / "sources.tar")
@@ -389,5 +430,5 @@ def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) ->
 
 SCENES = [
     with_nodes(5, with_key), with_nodes(3, from_backup), with_nodes(3, withdrawals_while_waiting),
-    with_nodes(2, without_copies), with_nodes(2, with_source),
+    with_nodes(2, without_copies), with_nodes(2, renewed_links), with_nodes(2, with_source),
 ]  # fmt: skip
