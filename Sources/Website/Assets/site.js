@@ -543,6 +543,10 @@ function prepareUploads(form) {
         files.value = "";
     });
     field(form, "copies").addEventListener("input", showCost);
+    form.addEventListener("change", () => {
+        const waits = field(form, "audience").value === "draft" || field(form, "date").value !== "";
+        byID("publish").textContent = waits ? "Upload" : "Upload and publish";
+    });
     for (const name of /** @type {const} */ (["dragover", "dragleave", "drop"])) {
         document.addEventListener(name, event => {
             if (!event.dataTransfer || !event.dataTransfer.types.includes("Files")) return;

@@ -189,6 +189,10 @@ class Day:
         self.browser.run("document.querySelector('#publish').click(); document.querySelector('[name=audience]').value = 'draft'")
         self.browser.wait_for_text("This is a draft")
         self.check("the name of a late draft answers", self.reader.request("GET", f"/{self.name}/secret.txt").status, 404)
+        self.browser.open(self.site)
+        self.browser.wait_for_text("Your files")
+        choose = "const form = document.forms.upload; form.audience.value = 'draft'; form.dispatchEvent(new Event('change'))"
+        self.check("the button for a draft", self.browser.run(f"{choose}; return form.publish.textContent"), "Upload")
 
     def withdraw(self, link: str) -> None:
         self.browser.press("Withdraw this file")
