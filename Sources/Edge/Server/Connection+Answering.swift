@@ -62,6 +62,10 @@ extension Connection {
             if target == .nothing, let (website, segments) = websiteTarget {
                 return answer(path: segments, of: website)
             }
+            if target == .nothing, head.method == .put, services.website != nil {
+                throw HTTPError(
+                    .methodNotAllowed, "This node has no such account; begin the path with the name of yours.")
+            }
             if [.put, .patch, .delete, .unserved].contains(head.method) { try requireReading() }
             switch target {
             case .front:

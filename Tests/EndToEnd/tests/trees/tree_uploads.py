@@ -69,6 +69,7 @@ def publish(scene: TreeScene, job: BuildJob) -> None:
     program = Visitor(scene.node, {"Authorization": f"Bearer {job.token}"})
     expect("  the account's pages with the token", program.request("GET", "/-/feeds").status, 403)
     expect("  an upload without it", Visitor(scene.node).request("PUT", f"/{name}/a/b", b"c").status, 403)
+    expect("  an upload to a mistyped account names the cause", "no such account" in Visitor(scene.node).request("PUT", f"/{name}x/a/b", b"c").text, True)
 
 
 def upload_page(scene: TreeScene) -> None:
