@@ -209,7 +209,7 @@ import Testing
         }
     }
 
-    @Test func `however often it signs new cards, a member that fails is asked four times a minute at most`() {
+    @Test func `a member that names a new URL each second, and fails, is asked four times a minute at most`() {
         var proofs = URLProofs()
         var count = 0
         for second in 0..<600 {
