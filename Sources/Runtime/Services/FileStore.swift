@@ -169,6 +169,11 @@ final class FileStore: Sendable {
                 guard self.damages[file] != nil else { return self.inbox.post(.file(.prepared(file))) }
                 // Finds the pieces that are here, so that only the others are fetched.
                 self.rereading.async {
+                    if let known = self.damages[file], known.isTold {
+                        for run in self.folder.furtherDamage(of: manifest, among: known.sound).runs {
+                            self.damaged(run, of: manifest, isOwn: known.isOwn)
+                        }
+                    }
                     self.reread(file)
                     self.inbox.post(.file(.prepared(file)))
                     if self.damages[file]?.isOwn == true { self.awaitRepair(of: file) }

@@ -263,6 +263,33 @@ import Testing
         #expect(told == [1..<2])
     }
 
+    @Test func `one damaged piece leads to the others, before the repair begins`() async throws {
+        let directory = FileManager.default.temporaryDirectory.appending(path: "shelf-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: directory) }
+        let (folder, inbox, logger) = (try PieceFolder(at: directory.path), Inbox(), Logger(label: "test"))
+        let fileStore = FileStore(
+            folder: folder, inbox: inbox, holdings: [], logger: logger, alerts: ActiveAlerts(logger: logger))
+        var content = [UInt8](repeating: 7, count: 7 * 262_144)
+        let (ingested, manifest) = try await ingested(into: folder, content)
+        let file = manifest.value.file
+        try await fileStore.store([(ingested, manifest)])
+        for piece in [0, 2, 4, 5] { content[piece * 262_144] = 8 }
+        try Data(content).write(to: URL(filePath: folder.path(of: file)))
+
+        fileStore.unreadable(file, DamagedPiece(2), isOwn: false)
+        fileStore.prepare(manifest.value)
+
+        var (told, isPrepared) = ([Range<Int>](), false)
+        for _ in 0..<6000 where !isPrepared {
+            for case .event(let event) in inbox.drain() where !isPrepared {
+                if case .file(.checked(file, let pieces, isSound: false)) = event { told.append(pieces) }
+                if case .file(.prepared(file)) = event { isPrepared = true }
+            }
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        #expect(isPrepared && told == [2..<3, 0..<1, 4..<6])
+    }
+
     @Test func `what others posted is fetched again without a word`() async throws {
         try await withTroubles(1, isOwn: false) { _, _, alerts, _ in #expect(alerts.current.isEmpty) }
     }

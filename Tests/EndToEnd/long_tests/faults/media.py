@@ -29,7 +29,7 @@ def run(*command) -> str:
 
 
 class Medium(AbstractContextManager):
-    """A small ext4 under a directory of a node that does not run, whose end can be lost and brought back."""
+    """A small ext4 under a directory of a node that does not run, whose end can be lost."""
 
     def __init__(self, image: Path, path: Path, *options: str) -> None:
         self.image, self.path = image, path
@@ -59,24 +59,13 @@ class Medium(AbstractContextManager):
         os.sync()
         extents = re.findall(r"^\s*\d+:\s+\d+\.\.\s*\d+:\s+(\d+)\.\.\s*(\d+):", run("filefrag", "-v", file), re.MULTILINE)
         first, last = map(int, extents[-1])
-        self.cut = (first + last) // 2 * BLOCK
-        with self.image.open("rb") as image:
-            image.seek(self.cut)
-            self.tail = image.read()
-        os.truncate(self.image, self.cut)
+        os.truncate(self.image, (first + last) // 2 * BLOCK)
         Path("/proc/sys/vm/drop_caches").write_text("3")
         try:
             file.read_bytes()
         except OSError:
             return
         raise Broken("not made: the file still reads")
-
-    def bring_back(self) -> None:
-        with self.image.open("r+b") as image:
-            image.seek(self.cut)
-            image.write(self.tail)
-            os.fsync(image.fileno())
-        Path("/proc/sys/vm/drop_caches").write_text("3")
 
 
 @contextmanager
@@ -129,45 +118,34 @@ def cut(bench, medium: Medium, figures: Figures) -> None:
 
 def unreadable(bench, figures: Figures) -> None:
     """Read errors in a file that was posted here."""
-    large(bench)
-    with company(bench) as other, medium_of_files(bench) as medium:
-        share(bench, bench.node)
-        cut(bench, medium, figures)
-        bench.serves(figures, 10)
-        bench.trouble(figures, "the file")
-        until(20, lambda: not offers(other, bench), "the others know that it is not offered here")
-        figures.promise("offered here", "no, and the others know", "no", not offers(bench.node, bench))
-        bench.serves(figures, 10)
-        medium.bring_back()
-        taken = until(60, lambda: offers(other, bench), "it is offered again")
-        figures.figure("cause gone: offered again after", seconds(taken))
-        bench.recovers(figures)
-        bench.told(figures, "diskFailing")
+    with_read_errors(bench, figures, is_own=True)
 
 
 def unreadable_copy(bench, figures: Figures) -> None:
     """Read errors in a file that is held for another."""
+    with_read_errors(bench, figures, is_own=False)
+
+
+def with_read_errors(bench, figures: Figures, is_own: bool) -> None:
+    """As on a real disk, a bad block can be read again once it has been written."""
     large(bench)
     with company(bench) as other, medium_of_files(bench) as medium:
-        share(bench, other)
+        share(bench, bench.node if is_own else other)
         copy = copy_of(bench.node, bench.link)
         cut(bench, medium, figures)
-        # Whether clients meet it is chance: they are spread.
-        for _ in range(20):
-            if bench.troubles():
-                break
-            bench.serves(figures)
-        bench.trouble(figures, "the copy")
-        bench.serves(figures, 10)
+        broken = sum(download(bench.link).sha256 != bench.digest for _ in range(20))
+        figures.promise("downloads that break off, of 20 more", str(broken), "at most 1", broken <= 1)
+        bench.trouble(figures, "the disk")
 
         def is_whole() -> bool:
             try:
-                return offers(bench.node, bench) and sha256(copy) == bench.digest
+                return offers(other, bench) and sha256(copy) == bench.digest
             except OSError:
                 return False
 
-        figures.figure("fetched again after", seconds(until(60, is_whole, "the copy is whole again")))
-        bench.serves(figures, 10)
+        figures.figure("fetched again after", seconds(until(60, is_whole, "the file is whole again")))
+        bench.recovers(figures)
+        bench.told(figures, "diskFailing")
 
 
 def large(bench) -> None:
