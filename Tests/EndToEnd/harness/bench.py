@@ -20,6 +20,8 @@ from .figures import Broken, Figures
 from .network import Folder, Node, Plan, free_ports, until
 
 PERSON = "nobody"
+# The stored values that even a failed start writes.
+NOTES_OF_A_START = "files.mark", "knownTime", "runningBoot"
 
 
 class Bench(AbstractContextManager):
@@ -158,12 +160,13 @@ class Bench(AbstractContextManager):
         busy = {node.name for node in self.nodes[:3]}
         tree: dict[str, str] = {}
         for place, folders, names in os.walk(folder):
-            folders.sort()
+            # Each start writes a new mark.
+            folders[:] = sorted(name for name in folders if not name.startswith(".mark-"))
             tree[place] = "directory"
             for name in sorted(names):
                 path = Path(place, name)
                 is_busy = path.is_relative_to(self.homes) and path.relative_to(self.homes).parts[0] in busy
-                if name.endswith(("-wal", "-shm", ".lock", ".log")) or is_busy and name.startswith("potluck.sqlite"):
+                if name.endswith(("-wal", "-shm", ".lock", ".log")) or is_busy and ".sqlite" in name:
                     continue
                 tree[str(path)] = content(path)
         return tree
@@ -199,8 +202,8 @@ def content(path: Path) -> str:
     if path.suffix == ".sqlite":
         with sqlite3.connect(f"file:{path}?mode=ro", uri=True) as database:
             tables = [row[0] for row in database.execute("SELECT name FROM sqlite_master WHERE type = 'table'")]
-            rows = [repr(sorted(database.execute(f'SELECT * FROM "{table}"'), key=repr)) for table in sorted(tables)]
-            return hashlib.sha256("\n".join(rows).encode()).hexdigest()
+            rows = [repr((table, row)) for table in tables for row in database.execute(f'SELECT * FROM "{table}"') if row[0] not in NOTES_OF_A_START]
+            return hashlib.sha256("\n".join(sorted(rows)).encode()).hexdigest()
     facts = path.lstat()
     try:
         with path.open("rb") as file:

@@ -166,9 +166,8 @@ def report_return(
     network: Network, origin: Node, victim: Node, identity: str, link: str, address: str, digest: str, sent: int,
     figures: Figures,
 ) -> None:  # fmt: skip
-    until(60, lambda: origin.ask("show", link)["file"]["replicas"] >= REPLICAS, "the dead holder is replaced")
-    others = [node for node in network.nodes if node is not victim]
-    copied = sum(node.spent("replication") for node in others)
+    [copy] = victim.data.glob("files/??/*")
+    written = copy.stat().st_mtime_ns
 
     restarted = time.monotonic()
     victim.start("run")
@@ -187,8 +186,10 @@ def report_return(
     state = victim.ask("show", link)["file"]["copy"]["state"]
     figures.promise("restarted: its copy", state, "complete", state == "complete")
 
-    answer = download(link, address)
+    for node in network.nodes:
+        if node is not victim:
+            node.stop()
+    answer = download(link.replace(origin.url, victim.url), address)
     right = answer.exit == 0 and answer.sha256 == digest and network.at(answer.url) is victim
     figures.promise("  what it serves then", "right" if right else "not right", "right", right)
-    fetched = sum(node.spent("replication") for node in others) - copied
-    figures.promise("  copied to it by others", f"{fetched:,} bytes", "nothing", fetched == 0)
+    figures.expect("  its copy was written again", copy.stat().st_mtime_ns != written, False)

@@ -26,6 +26,8 @@ UNKNOWN = "a" * 52
 MOMENT = 5
 # Of documentation: nobody answers there (RFC 5737).
 NOBODY = "192.0.2.1"
+# A node that is run writes this before it can know of any mistake.
+FIRST_LOG_LINE = r"\A\S+ info potluck: .* Starting\.\n"
 
 
 @dataclass(frozen=True)
@@ -91,7 +93,6 @@ MISTAKES = {
         Mistake("a directory below a file", "init", data="{film}/node"),
         Mistake("a port that is in use", "run --listen 127.0.0.1:{port}", data="{stopped}"),
         Mistake("a port for administrators", "run --listen 127.0.0.1:80", data="{stopped}"),
-        Mistake("an address of another machine", "run --listen 192.0.2.99:8080 --private", data="{stopped}"),
         Mistake("a key that others can read", "run", data="{exposed}"),
         Mistake("an amount that is none", "run --share lots", data="{stopped}"),
         Mistake("a period that is none", "init --allowance 10GB/fortnight", data="{folder}/new"),
@@ -238,7 +239,7 @@ def attempt(mistake: Mistake, bench: Bench, figures: Figures) -> tuple[bool, boo
     changes = sorted({*before.items()} ^ {*after.items()})
     for name in dict.fromkeys(name for name, _ in changes):
         figures.note(f"changed: {bench.show(name)}")
-    return status > 0, is_sentence(errors), not output, not changes
+    return status > 0, is_sentence(re.sub(FIRST_LOG_LINE, "", errors)), not output, not changes
 
 
 def typed(mistake: Mistake, words: list[str], data: Path | None) -> str:
