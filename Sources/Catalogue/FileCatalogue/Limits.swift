@@ -76,8 +76,8 @@ extension FileCatalogue {
         /// A copy is given up when the whole file has been found damaged this many times.
         public var damages = 3
         /// How often damaged pieces of a file are fetched again. Beyond: the copy is given up, unless the file was
-        /// posted here or no other node has all of it. In these two cases, further damaged pieces are fetched again
-        /// only after `longestSearch`.
+        /// posted here or fewer than `safeCopies` other nodes have all of it. In these two cases, further damaged pieces
+        /// are fetched again only after `longestSearch`.
         public var repairs = 32
 
         public init() {}

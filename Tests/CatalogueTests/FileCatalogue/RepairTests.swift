@@ -6,15 +6,15 @@ import Testing
 struct RepairTests {
     let manifest = Sample.manifest(length: .mebibytes(1), publisher: Sample.node(50))
 
-    /// - Parameter other: another node that has the file, or `nil` if there is none.
-    private func bench(own: UInt64 = 50, other: UInt64? = 1, limits: FileCatalogue.Limits = FileCatalogue.Limits())
+    /// - Parameter others: the other nodes that have the file.
+    private func bench(own: UInt64 = 50, others: [UInt64] = [1], limits: FileCatalogue.Limits = FileCatalogue.Limits())
         -> CatalogueHarness
     {
         var bench = CatalogueHarness(
-            own: Sample.node(own), members: other.map { [Sample.facts(Sample.node($0))] } ?? [],
+            own: Sample.node(own), members: others.map { Sample.facts(Sample.node($0)) },
             holdings: [manifest.holding(isOwn: own == 50)],
             limits: limits)
-        if let other {
+        for other in others {
             bench.announce(manifest.posting, by: Sample.node(other))
         }
         return bench
@@ -71,11 +71,14 @@ struct RepairTests {
     }
 
     @Test
-    func `gives a copy up when that never ends, but neither the last one nor what was posted there`() {
+    func `gives a copy up when that never ends, but neither one of the last two nor what was posted there`() {
         var limits = FileCatalogue.Limits()
         limits.repairs = 2
-        for (own, other, isKept) in [(1, 2, false), (1, nil, true), (50, 1, true)] as [(UInt64, UInt64?, Bool)] {
-            var bench = bench(own: own, other: other, limits: limits)
+        let cases: [(UInt64, [UInt64], Bool)] = [
+            (1, [2, 3], false), (1, [2], true), (1, [], true), (50, [1, 2], true),
+        ]
+        for (own, others, isKept) in cases {
+            var bench = bench(own: own, others: others, limits: limits)
             for _ in 0..<3 {
                 bench.tell(.checked(manifest.file, 1..<2, isSound: false))
                 bench.tell(.checked(manifest.file, 1..<2, isSound: true))

@@ -11,7 +11,7 @@ extension FileCatalogue {
         guard change != nil else { return }
         if !isSound { files[file]?.repairs += 1 }
         let isHopeless = files[file]?.repairs ?? 0 > limits.repairs
-        guard !isHopeless || holding.isOwn || !isElsewhere(file) else { return giveUp(file) }
+        guard !isHopeless || holding.isOwn || !isSafeElsewhere(file) else { return giveUp(file) }
         for piece in pieces { holding.pieces[piece] = isSound }
         // The file's SHA-256 stays valid: it was computed over the intact bytes, and each replacement piece is
         // verified.
@@ -31,12 +31,13 @@ extension FileCatalogue {
         continueDownload(file)
     }
 
-    /// Whether another node is known to have the complete file. If not, the damaged copy here may be the only one.
-    private func isElsewhere(_ file: FileID) -> Bool {
+    /// One other complete copy is not enough: it may have damage that nobody has found yet, and need the pieces that are here.
+    private func isSafeElsewhere(_ file: FileID) -> Bool {
         guard let entry = files[file] else { return false }
-        return entry.holders.contains {
+        let others = entry.holders.count {
             $0.holder != own && $0.isWhole && members.isAlive($0.holder) && isBelieved($0.holder, of: entry)
         }
+        return others >= Constants.safeCopies
     }
 
     /// The pieces of a file that are on this disk, or `nil` if this node does not hold the file.
