@@ -162,16 +162,24 @@ enum AddressAttacks {
             let card = stage.mallory.identity.sign(
                 stage.mallory.card(url: "http://127.0.0.1:\(bystander.port)")
             ).value
+            let signatures = Mutex<[String]>([])
+            bystander.answer { request in
+                signatures.withLock { $0.append(request.fields["signature-input"] ?? "") }
+                return .whole(status: 200, body: [65])
+            }
             var statuses: [Int] = []
             for _ in 0..<30 {
                 statuses.append(
                     try await stage.victim.status(
                         for: stage.mallory.signed(.callBack(card), for: stage.victim), patience: 15))
             }
-            let asked = bystander.requests.count
-            #expect((1...questions).contains(asked) && statuses.contains(200))
+            // The other nodes learn the card from the victim, and may ask for its proof.
+            let all = signatures.withLock(\.self)
+            let counts = stage.targets.map { target in all.count { $0.contains("\(target.card.nodeID)") } }
+            #expect(counts.allSatisfy { $0 <= questions } && counts.reduce(0, +) == all.count)
+            #expect(all.contains { $0.contains("\(stage.victim.card.nodeID)") } && statuses.contains(200))
             await stage.mallory.introduce(to: stage.targets)
-            return "\(Set(statuses).sorted()), \(asked) calls"
+            return "\(Set(statuses).sorted()), calls by each node: \(counts)"
         }
     }
 
