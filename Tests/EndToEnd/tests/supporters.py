@@ -417,9 +417,11 @@ def audited_by_member(scene: Scene) -> None:
     """A member, which takes no copies, makes the whole audits."""
     anna, carl = scene.network("anna", "carl")
     carl.succeed("deny", "anna")
+    before = carl.spent("replication")
     link, content = scene.post(anna, "talk.mp3", seconds=60)
     carl.succeed("allowance", "--counts", "in+out")
-    before = carl.spent("replication")
+    # A request in progress has paid ahead, and gets most of that back.
+    before = min(before, carl.spent("replication"))
     add_forger(scene, anna, lambda: True, spares_ranges=True)
     read_until_excluded(anna, link, content)
     scene.expect("the member has received the file", carl.spent("replication") - before >= len(content), True)
