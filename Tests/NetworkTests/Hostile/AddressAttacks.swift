@@ -176,7 +176,7 @@ enum AddressAttacks {
             // The other nodes learn the card from the victim, and may ask for its proof.
             let all = signatures.withLock(\.self)
             let counts = stage.targets.map { target in all.count { $0.contains("\(target.card.nodeID)") } }
-            #expect(counts.allSatisfy { $0 <= questions } && counts.reduce(0, +) == all.count)
+            #expect(all.count <= questions && counts.reduce(0, +) == all.count, "\(counts)")
             #expect(all.contains { $0.contains("\(stage.victim.card.nodeID)") } && statuses.contains(200))
             await stage.mallory.introduce(to: stage.targets)
             return "\(Set(statuses).sorted()), calls by each node: \(counts)"
