@@ -1,7 +1,6 @@
 """People with curl."""
 
 import hashlib
-import os
 import subprocess
 from collections.abc import Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -71,7 +70,7 @@ def download(
 
 
 def crowd(link: str, addresses: Iterable[str]) -> list[Answer]:
-    """All of them at once. Real readers have their own processors, so these get only the time that the nodes leave."""
+    """All of them at once."""
     addresses = list(addresses)
-    with ThreadPoolExecutor(len(addresses), initializer=os.nice, initargs=(19,)) as threads:
+    with ThreadPoolExecutor(len(addresses)) as threads:
         return list(threads.map(lambda address: download(link, address), addresses))
