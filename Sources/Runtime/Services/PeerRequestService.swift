@@ -60,7 +60,8 @@ struct PeerRequestService: EdgeBackend {
     }
 
     /// Contacts a member at the addresses on the card in its request. If this node knows a newer card of the member,
-    /// the result contains that card instead, and the member is not contacted.
+    /// the result contains that card instead, and the member is not contacted. A card whose URL leads to somebody else
+    /// is not passed on, since every member that learns it would ask there too.
     private func reach(_ card: Verified<ContactCard>, for asker: NodeID) async -> DialBackResult? {
         guard card.value.nodeID == asker else { return nil }
         if let newest = statementVerifier.card(of: asker), newest.version > card.value.version {
@@ -68,8 +69,9 @@ struct PeerRequestService: EdgeBackend {
                 url: .untried, endpoints: card.value.endpoints.map { DialBackResult.EndpointResult($0, .untried) },
                 newer: newest)
         }
-        inbox.post(.told(card))
-        return await dialBack.reach(card.value, for: asker)
+        let result = await dialBack.reach(card.value, for: asker)
+        if result?.url != .someoneElse { inbox.post(.told(card)) }
+        return result
     }
 
     private func machine(_ request: Verified<PeerRequest>, from asker: NodeID) async -> PeerAnswer? {

@@ -173,11 +173,12 @@ enum AddressAttacks {
                     try await stage.victim.status(
                         for: stage.mallory.signed(.callBack(card), for: stage.victim), patience: 15))
             }
-            // The other nodes learn the card from the victim, and may ask for its proof.
             let all = signatures.withLock(\.self)
             let counts = stage.targets.map { target in all.count { $0.contains("\(target.card.nodeID)") } }
             #expect(all.count <= questions && counts.reduce(0, +) == all.count, "\(counts)")
-            #expect(all.contains { $0.contains("\(stage.victim.card.nodeID)") } && statuses.contains(200))
+            #expect(!all.isEmpty && statuses.contains(200))
+            // The victim keeps the false card to itself.
+            #expect(all.allSatisfy { $0.contains("\(stage.victim.card.nodeID)") }, "\(counts)")
             await stage.mallory.introduce(to: stage.targets)
             return "\(Set(statuses).sorted()), calls by each node: \(counts)"
         }
