@@ -77,7 +77,8 @@ extension ActiveAlerts {
             .endedSinceBackup,
             "Files of the restored backup or snapshot have ended, because they were withdrawn, or got a narrower list or an earlier "
                 + "expiry, after it was made, such as “\(name.excerpt)”; the log names all. Post those again that you "
-                + "still want: their bytes are in the backup, or have been set aside. `\(program) restart` ends this message."
+                + "still want, and have not made private or replaced: their bytes are in the backup, or have been set aside. "
+                + "`\(program) restart` ends this message."
         )
     }
 

@@ -149,6 +149,12 @@ import Testing
         #expect(lines.contains { $0.hasPrefix("- 1 file is held here for others. The node is asking") })
     }
 
+    @Test func `a node whose only file is damaged does not seem to be new`() {
+        var damaged = status(files: 0, members: MemberCounts(dead: 1))
+        damaged.files.filling = 1
+        #expect(StatusCommand.lines(damaged)[0].hasPrefix("attic is running: it has no complete file, and"))
+    }
+
     @Test func `files that other members have reported need attention`() {
         var reported = status()
         reported.reportedFiles = ["a.mp4", "b\u{1B}.mp4"].map { ReportedFileView(id: FileID(.zero), name: $0) }

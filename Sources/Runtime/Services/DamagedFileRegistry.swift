@@ -106,13 +106,15 @@ final class DamagedFileRegistry: Sendable {
     // The alerts are raised under the lock, so that they always show the latest state.
 
     private func tellDamaged(_ state: State) {
-        let names = state.damaged.values.filter(\.isTold).map(\.name).sorted()
+        let files = state.damaged.values.filter(\.isTold)
+        let names = files.map(\.name).sorted()
         guard let first = names.first else { return alerts.clear(.damagedFiles) }
         let others = names.count > 1 ? " and \(names.count - 1) more" : ""
         alerts.raise(
             .damagedFiles,
             "The disk has changed parts of “\(FileNameCheck.excerpt(first))”\(others); they are not sent, and are fetched "
-                + "again from other nodes. Check the disk; if no other node has them, post the file again.")
+                + "again from other nodes. Check the disk"
+                + (files.contains(where: \.isOwn) ? "; if no other node has them, post the file again." : "."))
     }
 
     private func tellUnreadable(_ state: State) {

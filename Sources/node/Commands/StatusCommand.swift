@@ -38,7 +38,8 @@ struct StatusCommand: AsyncParsableCommand {
     private static func summary(_ status: StatusView) -> String {
         let supported = status.support?.supported.reduce(0) { $0 + $1.files } ?? 0
         let count = status.files.own + status.files.held + supported
-        let none = status.files.unconfirmed == nil ? "no files yet" : "no files that it may serve yet"
+        let whole = status.files.filling == 0 ? "no files yet" : "no complete file"
+        let none = status.files.unconfirmed == nil ? whole : "no files that it may serve yet"
         let files = count == 0 ? none : HumanReadable.count(count, "file for readers", "files for readers")
         let others = answering(status.members)
         let company =

@@ -210,6 +210,14 @@ import Testing
         }
     }
 
+    @Test func `the publisher of a file that the disk has changed is told that it can post it again`() async throws {
+        try await withTroubles(1, pieces: Bitfield(count: 1, full: true)) { fileStore, _, alerts, holdings in
+            fileStore.unreadable(holdings[0].file, DamagedPiece(0), isOwn: true)
+            let alert = alerts.current.first { $0.kind == .damagedFiles }
+            #expect(alert?.sentence.hasSuffix("if no other node has them, post the file again.") == true)
+        }
+    }
+
     @Test func `a piece that the disk has changed is a trouble until it is there again`() async throws {
         try await withTroubles(2, pieces: Bitfield(count: 1, full: true), isOwn: false) {
             fileStore, _, alerts, holdings in
@@ -218,7 +226,7 @@ import Testing
             #expect(
                 alerts.current.map(\.sentence) == [
                     "The disk has changed parts of “film 0” and 1 more; they are not sent, and are fetched again from other "
-                        + "nodes. Check the disk; if no other node has them, post the file again."
+                        + "nodes. Check the disk."
                 ])
             fileStore.stored(0..<1, of: holdings[0].file)
             #expect(alerts.current.map(\.kind) == [.damagedFiles])
