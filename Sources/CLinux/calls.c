@@ -6,7 +6,6 @@
 #include <linux/netlink.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/timex.h>
 #include <unistd.h>
@@ -24,7 +23,6 @@ void clinux_refused_calls(char names[static 128]) {
     note(names, "mincore", mincore(NULL, 0, &state));
     note(names, "adjtimex", adjtimex(&clock));
     // Where these are permitted, they fail because of the descriptor.
-    note(names, "sendfile", sendfile(-1, -1, NULL, 0));
     note(names, "readahead", readahead(-1, 0, 0));
     note(names, "fallocate", fallocate(-1, 0, 0, 1));
     note(names, "sync_file_range", sync_file_range(-1, 0, 0, 0));

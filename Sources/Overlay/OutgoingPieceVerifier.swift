@@ -3,21 +3,14 @@ public import Primitives
 /// Checks a file's bytes before they are sent, because they might be corrupt on disk.
 public protocol OutgoingPieceVerifier: Sendable {
     /// Whether all these bytes are in memory, and were verified after they were loaded. Does not wait for the disk.
-    /// - Parameters:
-    ///   - earlier: how many bytes directly before `bytes` were just sent. The kernel may still be reading them from
-    ///     memory, so they are checked too.
-    ///   - isFilling: whether this node is still fetching the file, and sends these bytes to another node. If so, a
-    ///     write to the file does not invalidate earlier checks. This is safe, because the other node verifies the
-    ///     bytes too.
-    func isVerified(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) -> Bool
+    /// - Parameter isFilling: whether this node is still fetching the file, and sends these bytes to another node. If
+    ///   so, a write to the file does not invalidate earlier checks. This is safe, because the other node verifies the
+    ///   bytes too.
+    func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool
 
     /// Reads these bytes into memory, and verifies every piece that contains any of them. This waits for the disk.
     /// - Throws: `DamagedPiece` if a piece does not match the manifest or cannot be read.
-    func verify(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) throws
+    func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws
 }
 
 /// A piece on disk does not match its file's manifest, or cannot be read.

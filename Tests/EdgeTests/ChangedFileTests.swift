@@ -12,13 +12,9 @@ import Transport
 private final class LateDamage: OutgoingPieceVerifier {
     let gate = DispatchSemaphore(value: 0)
 
-    func isVerified(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) -> Bool { false }
+    func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool { false }
 
-    func verify(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) throws {
+    func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws {
         gate.wait()
         throw DamagedPiece(0)
     }
@@ -29,45 +25,49 @@ struct ChangedFileTests {
     private let wrong = [UInt8](repeating: 0, count: 100)
 
     /// Returns a client that has sent its request and read nothing, after the server has sent all it can.
-    private func waiting(
-        in world: EdgeWorld, receiveBuffer: Int32? = nil
-    ) async throws -> RawClient {
-        let client = try world.client(receiveBuffer: receiveBuffer)
+    private func waiting(in world: EdgeWorld) async throws -> RawClient {
+        let client = try world.client()
         try await client.send(world.get())
-        #expect(
-            try await world.settled { !client.isSilent && $0.allowance.usage.spent.serving.bytes > $0.content.count })
+        #expect(try await world.settled { !client.isSilent && $0.allowance.usage.spent.serving.bytes > 100_000 })
         try await Task.sleep(for: .milliseconds(100))
         return client
     }
 
-    @Test(arguments: [1_000_000, 2_500_000])
-    func `is never complete and wrong, though all of it had left already`(offset: Int) async throws {
+    /// A client that resumes keeps what it has, so breaking off is not enough.
+    @Test(arguments: [1000, 50_000, 200_000, 1_000_000, 2_999_900])
+    func `gives no wrong byte, whether that was on its way already or not`(offset: Int) async throws {
         let world = try await EdgeWorld(length: 3_000_000, isVerifying: true)
         let client = try await waiting(in: world)
         world.overwrite(wrong, at: offset)
         let got = try await client.rest()
-        #expect(got.count < world.content.count)
+        let body = got[try #require(got.firstRange(of: Array("\r\n\r\n".utf8))).upperBound...]
+        #expect(body.count > 1100 && body.count < world.content.count)
+        let isRight = world.content.starts(with: body)
+        #expect(isRight)
         #expect(try await world.settled { $0.log.count == 1 && $0.allowance.usage.reserved == .zero })
         #expect(world.log.map(\.isComplete) == [false])
         await world.stop()
     }
 
     @Test
-    func `is not complete where somebody puts it right again, once the client has the wrong bytes`() async throws {
+    func `can be resumed where somebody puts it right again`() async throws {
         let world = try await EdgeWorld(length: 3_000_000, isVerifying: true)
         let client = try await waiting(in: world)
-        world.overwrite(wrong, at: 1_000_000)
-        let first = try await client.skip(atLeast: 1_500_000)
-        world.overwrite(Array(world.content[1_000_000..<1_000_100]), at: 1_000_000)
-        let rest = try await client.rest()
-        #expect(first + rest.count < world.content.count)
+        world.overwrite([UInt8](repeating: 0, count: world.content.count), at: 0)
+        let got = try await client.rest()
+        let first = got[try #require(got.firstRange(of: Array("\r\n\r\n".utf8))).upperBound...]
+        world.overwrite(world.content, at: 0)
+        let rest = try await world.client().exchange(world.get(nil, "Range: bytes=\(first.count)-"))
+        let isRight = first + rest.body == world.content
+        #expect(rest.status == 206 && isRight)
         await world.stop()
     }
 
     @Test
-    func `is right where it is so short that it was copied`() async throws {
+    func `is right where all of it had left already`() async throws {
         let world = try await EdgeWorld(isVerifying: true)
         let client = try await waiting(in: world)
+        #expect(try await world.settled { $0.log.count == 1 })
         world.overwrite(wrong, at: 1000)
         #expect(try await client.response().body == world.content)
         // The next client is refused because the file has changed.
@@ -85,12 +85,12 @@ struct ChangedFileTests {
     }
 
     @Test(.tags(.timingSensitive))
-    func `waits for a program on this machine that has it all and reads it late`() async throws {
+    func `is whole for a program on this machine that has it all and reads it late`() async throws {
         let world = try await EdgeWorld(
             length: 160_000, settings: { $0.stallLimit = .milliseconds(300) }, isVerifying: true)
-        let client = try await waiting(in: world, receiveBuffer: 4 << 20)
+        let client = try world.client(receiveBuffer: 4 << 20)
+        try await client.send(world.get())
         try await Task.sleep(for: .seconds(1))
-        #expect(world.log.isEmpty)
         #expect(try await client.response().body == world.content)
         #expect(try await world.settled { $0.log.map(\.isComplete) == [true] })
         await world.stop()

@@ -15,15 +15,11 @@ private final class OneBadByte: OutgoingPieceVerifier {
         self.offset = offset
     }
 
-    func isVerified(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) -> Bool {
+    func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
         !bytes.contains(offset)
     }
 
-    func verify(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) throws {
+    func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws {
         throw DamagedPiece(Int(offset / 1_048_576))
     }
 }

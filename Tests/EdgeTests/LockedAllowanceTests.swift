@@ -92,7 +92,7 @@ struct SharedAllowanceTests {
 
         client = try world.client(receiveBuffer: 8192)
         try await client?.send(world.get())
-        #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > whole + ResponseBudget.slice })
+        #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > whole + 200_000 })
         let received = Int64(try #require(try await client?.skip(atLeast: 20_000)))
         client = nil
         #expect(try await world.settled { $0.server.counts.connections == 0 })
@@ -133,7 +133,7 @@ struct SharedAllowanceTests {
             let before = world.allowance.usage.spent.serving.bytes
             var client: RawClient? = try world.client(receiveBuffer: 8192)
             try await client?.send(world.get())
-            #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > before + ResponseBudget.slice })
+            #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > before + 200_000 })
             let received = Int64(try #require(try await client?.skip(atLeast: 20_000 + 500 * round)))
             client = nil
             #expect(try await world.settled { $0.server.counts.connections == 0 && $0.log.count == round + 1 })
@@ -305,7 +305,7 @@ struct SharedAllowanceTests {
         let world = try await EdgeWorld(length: 3_000_000, meter: .upTo(ByteCount(1_100_000)))
         let client = try world.client()
         try await client.send(world.get())
-        #expect(try await client.skip(atLeast: 1_048_576) >= 1_048_576)
+        #expect(try await client.skip(atLeast: 1_000_000) >= 1_000_000)
         try await Task.sleep(for: .milliseconds(200))
         #expect(world.allowance.usage.spent.serving < ByteCount(1_100_000))
         #expect(world.allowance.usage.reserved.serving > .zero)

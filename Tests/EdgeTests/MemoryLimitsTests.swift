@@ -24,7 +24,7 @@ struct MemoryLimitsTests {
 
     @Test func `plenty of memory changes no limit`() {
         let settings = settings(mebibytes: 6000)
-        #expect(settings.downloadLimit == nil && settings.largeUnsent == nil && !settings.pacesAccepting)
+        #expect(settings.downloadLimit == nil && settings.largeBufferLimit == 2048 && !settings.pacesAccepting)
         #expect(
             [settings.connectionLimit, settings.memberReserve, settings.prefixDownloadLimit] == [16_384, 256, 2048])
         #expect(self.settings(mebibytes: 1024, descriptors: 1024).connectionLimit == 384)

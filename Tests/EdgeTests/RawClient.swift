@@ -64,9 +64,10 @@ final class RawClient: @unchecked Sendable {
 
     /// Resets the connection at once. Bytes that were sent and not read are lost.
     func abort() {
-        var linger = linger(l_onoff: 1, l_linger: 0)
-        setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &linger, socklen_t(MemoryLayout<Glibc.linger>.size))
-        shutdown(descriptor, Int32(SHUT_RDWR))
+        // After `shutdown`, the reset would wait for the next data, which a full window keeps away.
+        var nowhere = sockaddr()
+        nowhere.sa_family = sa_family_t(AF_UNSPEC)
+        _ = connect(descriptor, &nowhere, socklen_t(MemoryLayout<sockaddr>.size))
     }
 
     /// Whether no bytes have arrived.

@@ -28,18 +28,18 @@ import Testing
 
     private var path: String { folder.path(of: manifest.file) }
 
-    private func isVerified(_ bytes: Range<Int64>, after earlier: Int64 = 0) throws -> Bool {
+    private func isVerified(_ bytes: Range<Int64>) throws -> Bool {
         let descriptor = try folder.open(manifest.file)
         defer { close(descriptor) }
-        return verifier.isVerified(bytes, after: earlier, of: manifest.file, isFilling: false, on: descriptor)
+        return verifier.isVerified(bytes, of: manifest.file, isFilling: false, on: descriptor)
     }
 
     /// The damaged piece, if there is one.
-    private func verify(_ bytes: Range<Int64>, after earlier: Int64 = 0) throws -> Int? {
+    private func verify(_ bytes: Range<Int64>) throws -> Int? {
         let descriptor = try folder.open(manifest.file)
         defer { close(descriptor) }
         do {
-            try verifier.verify(bytes, after: earlier, of: manifest.file, isFilling: false, on: descriptor)
+            try verifier.verify(bytes, of: manifest.file, isFilling: false, on: descriptor)
             return nil
         } catch let damage as DamagedPiece {
             return damage.piece
@@ -80,8 +80,6 @@ import Testing
         let other: Range<Int64> = offset < 262_144 ? 262_144..<524_288 : 0..<262_144
         #expect(try verify(other) == nil)
         #expect(try isVerified(other))
-        // A reader that may still be receiving the damaged piece gets no further ones.
-        if offset < 262_144 { #expect(try verify(other, after: 1) == 0) }
     }
 
     @Test func `finds a byte that had changed before`() throws {
@@ -114,10 +112,10 @@ import Testing
         try file.truncate(to: geometry.length)
         func verify(_ start: Int64) throws {
             try verifier.verify(
-                start..<start + 10, after: 0, of: manifest.file, isFilling: false, on: file.descriptor)
+                start..<start + 10, of: manifest.file, isFilling: false, on: file.descriptor)
         }
         func isVerified(_ bytes: Range<Int64>) -> Bool {
-            verifier.isVerified(bytes, after: 0, of: manifest.file, isFilling: false, on: file.descriptor)
+            verifier.isVerified(bytes, of: manifest.file, isFilling: false, on: file.descriptor)
         }
         // Bytes that leave memory no longer count as verified, so the system must not drop them during this check.
         let pages = try #require(mmap(nil, 16 << 20, PROT_READ, MAP_SHARED, file.descriptor, 0))

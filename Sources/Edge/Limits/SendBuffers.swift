@@ -6,14 +6,16 @@ import Primitives
 struct SendBuffers {
     /// A connection that takes so many bytes within a second is fast. A new client's kernel takes a third of this unread.
     private static let fastBytes: Int64 = 512 << 10
-    static let smallUnsent = 32 << 10
 
     var areLarge = false
     private var taken: Int64 = 0
     private var since = Instant.zero
 
-    /// The most bytes that are encrypted at once. With a response head and the overhead of TLS, they fit into 128 or 32 KiB.
-    var mostEncrypted: Int64 { areLarge ? 124 << 10 : 30 << 10 }
+    /// The most bytes that are copied at once. With a response head and the overhead of TLS, they fit into 128 or 32 KiB.
+    var mostCopied: Int64 { areLarge ? 124 << 10 : 30 << 10 }
+    /// The most unsent bytes in the kernel. A response counts as sent when the kernel has it all. With the 4 MiB that the
+    /// kernel allows by itself, that would be true of many that nobody reads.
+    var mostUnsent: Int { areLarge ? 256 << 10 : 32 << 10 }
     var isFast: Bool { taken >= Self.fastBytes }
 
     /// Counts bytes as they are handed to the channel.

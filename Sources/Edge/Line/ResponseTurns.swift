@@ -42,12 +42,12 @@ struct ResponseTurns {
     }
 
     private func sizeBuffers(for rest: ByteCount, isRateLimited: Bool) {
-        if !connection.buffers.areLarge, rest.bytes > connection.buffers.mostEncrypted {
+        if !connection.buffers.areLarge, rest.bytes > connection.buffers.mostCopied {
             connection.buffers.advance(to: connection.services.now())
             connection.buffers.areLarge = connection.shared.takeLargeBuffers(isFast: connection.buffers.isFast)
         }
-        let large = isRateLimited ? ClientSocketOptions.limitedBuffer : connection.settings.largeUnsent
-        connection.socket.limitBuffer(to: connection.buffers.areLarge ? large : SendBuffers.smallUnsent)
+        let most = connection.buffers.mostUnsent
+        connection.socket.limitBuffer(to: isRateLimited ? min(most, ClientSocketOptions.limitedBuffer) : most)
     }
 
     mutating func begin(_ turn: SharedLine.Turn) { state = .granted(turn) }
@@ -67,8 +67,7 @@ struct ResponseTurns {
     /// need no more packets than the reservation covers.
     func largestSlice(at cost: PacketOverhead) -> Int64 {
         let payload = payloadOfTurn(at: cost)
-        guard connection.isEncrypted else { return payload }
-        let most = connection.buffers.mostEncrypted
+        let most = connection.buffers.mostCopied
         return min(payload, cost.frame > 0 ? max(1, most / cost.segment) * cost.segment : most)
     }
 

@@ -39,11 +39,11 @@ private struct ChangeWatch: OutgoingPieceVerifier {
 
     let body: any FileBody
 
-    func isVerified(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
+    func isVerified(_ bytes: Range<Int64>, of: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
         body.isUnchanged(on: descriptor) && clinux_is_cached(descriptor, bytes.lowerBound, Int64(bytes.count)) != 0
     }
 
-    func verify(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) throws {
+    func verify(_ bytes: Range<Int64>, of: FileID, isFilling: Bool, on descriptor: Int32) throws {
         clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
         guard body.isUnchanged(on: descriptor) else { throw Changed() }
     }
@@ -71,7 +71,7 @@ final class RemoteBody {
     private var waiting: Task<Void, Never>?
     private var hasEnded = false
     /// The end of the part that is open.
-    private(set) var end: Int64 = 0
+    private var end: Int64 = 0
 
     init(_ remote: any FileBody, for request: FileRequest, mayRedirect: Bool) {
         (self.remote, self.request, timeout) = (

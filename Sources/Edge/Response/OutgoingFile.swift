@@ -35,8 +35,7 @@ struct OutgoingFile {
         }
     }
 
-    /// Takes over the descriptor, and checks the file's length. If the file were too short, `sendfile` would send
-    /// nothing at the end of the file, and would be called again for ever.
+    /// Takes over the descriptor, and checks the file's length, so that no response begins that cannot end.
     init(
         _ id: FileID, _ descriptor: CInt, length: Int64, isFilling: Bool, isWatched: Bool,
         _ verification: (any OutgoingPieceVerifier)?
@@ -54,21 +53,19 @@ struct OutgoingFile {
     // MARK: Verification
 
     /// Whether the bytes can be sent at once, because they are in memory and verified.
-    /// - Parameter earlier: the number of bytes directly before `bytes` that may still be in flight. The kernel may
-    ///   still read them from memory, so they are checked too.
-    func isReady(_ bytes: Range<Int64>, after earlier: Int64) -> Bool {
+    func isReady(_ bytes: Range<Int64>) -> Bool {
         let isReady = try? handle.withUnsafeFileDescriptor { descriptor in
-            verification?.isVerified(bytes, after: earlier, of: id, isFilling: isFilling, on: descriptor)
+            verification?.isVerified(bytes, of: id, isFilling: isFilling, on: descriptor)
                 ?? (clinux_is_cached(descriptor, bytes.lowerBound - start, Int64(bytes.count)) != 0)
         }
         return isReady ?? true
     }
 
     /// Loads the bytes into memory and verifies them. Waits for the disk.
-    func load(_ bytes: Range<Int64>, after earlier: Int64) throws {
+    func load(_ bytes: Range<Int64>) throws {
         try handle.withUnsafeFileDescriptor { descriptor in
             guard let verification else { return clinux_load(descriptor, bytes.lowerBound - start, Int64(bytes.count)) }
-            try verification.verify(bytes, after: earlier, of: id, isFilling: isFilling, on: descriptor)
+            try verification.verify(bytes, of: id, isFilling: isFilling, on: descriptor)
         }
     }
 

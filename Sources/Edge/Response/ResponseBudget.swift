@@ -13,8 +13,7 @@ import Transport
 /// kernel has sent the slice. So the reservation includes the surplus for one slice only: the next one. The surplus for
 /// each later slice is reserved when that slice is due, if the allowance has room.
 struct ResponseBudget: Sendable {
-    /// The most bytes that are handed to the kernel at once. The size is a guess: large enough to make the cost of a
-    /// call negligible, and small enough that an aborted response wastes little.
+    /// The most bytes that are paid at once. `SendBuffers` and the line's turns make the slices smaller.
     static let slice: Int64 = 1 << 20
     /// Bytes reserved in advance for an open-ended range.
     static let window: Int64 = 64 << 20
@@ -25,8 +24,7 @@ struct ResponseBudget: Sendable {
     let cost: PacketOverhead
     /// Bytes of the head; zero once they are paid.
     private(set) var head: Int64
-    /// The cost of opening and closing the connection, and of the additional packets of `WithheldBodyEnd`. It is paid
-    /// with the head.
+    /// The cost of opening and closing the connection. It is paid with the head.
     let opening: Int64
     /// The allowance that this response must leave for other publishers' readers.
     private let withheld: ByteCount

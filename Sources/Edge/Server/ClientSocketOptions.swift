@@ -59,12 +59,12 @@ struct ClientSocketOptions {
         if count == buffer.readableBytes { buffer.clear() } else { buffer.moveReaderIndex(forwardBy: max(0, count)) }
     }
 
-    /// Limits the unsent bytes in the kernel's buffer, or removes the limit.
-    mutating func limitBuffer(to limit: Int?) {
+    /// Limits the unsent bytes in the kernel's buffer.
+    mutating func limitBuffer(to limit: Int) {
         guard limit != bufferLimit, let options = channel as? any SocketOptionProvider else { return }
         bufferLimit = limit
         let unsentLowWater = NIOBSDSocket.Option(rawValue: 25)
-        let size = CInt(limit ?? 0)
+        let size = CInt(limit)
         options.unsafeSetSocketOption(level: .tcp, name: unsentLowWater, value: size).whenComplete { _ in }
     }
 

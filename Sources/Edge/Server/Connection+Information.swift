@@ -40,7 +40,7 @@ extension Connection {
         outgoing.writeRepeatingByte(0, count: ProxyEcho.largeLength)
         linger()
         // An empty write completes when everything before it is written.
-        let written = context?.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer())))
+        let written = context?.writeAndFlush(wrapOutboundOut(ByteBuffer()))
         let (report, proxy) = (services.reportProxies, peer)
         let deadline = loop.scheduleTask(in: ProxyEcho.bufferingTime) { report(.streaming(proxy)) }
         written?.whenSuccess {

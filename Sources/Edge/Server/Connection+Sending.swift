@@ -48,13 +48,9 @@ extension Connection {
         guard remote?.isAvailable(request.bytes) != false else { throw .unreadable }
         let reservation = try reserve(for: request)
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
-        // The last bytes of the body are held back until this node has checked the file. Only readers need this,
-        // because members verify the bytes themselves.
-        let isWatched = services.verification != nil && request.signer == nil && remote?.mayChange != false
-        let end = WithheldBodyEnd(of: request.bytes, isGuarded: isWatched && !isEncrypted)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
-            cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
+            cost: cost, opening: opening,
             withheld: firstCopy(for: request)?.kept
                 ?? services.routing.withheld(from: request.file, isCopy: request.signer != nil),
             isInPieces: remote?.mayChange == false,
@@ -66,7 +62,7 @@ extension Connection {
         skipsLingering = false
         let file: OutgoingFile?
         do {
-            file = request.bytes.isEmpty || remote != nil ? nil : try open(request, isWatched: isWatched)
+            file = request.bytes.isEmpty || remote != nil ? nil : try open(request)
         } catch {
             budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
@@ -85,7 +81,7 @@ extension Connection {
         let response = FileResponseSender(
             to: request, on: self, status, head: bytes, file: file,
             remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,
-            reservation: reservation, end: end, timer: downloadTimer(for: request),
+            reservation: reservation, timer: downloadTimer(for: request),
             countSent: fetched == 0 ? countSent : charging(fetched, to: request, countSent))
         phase = .sending(response)
         expect(within: settings.paceCheckInterval)
@@ -147,7 +143,7 @@ extension Connection {
             ReaderDownload(request, head, isLaterPart: current.ranges?.isUnderWay == true), shared)
     }
 
-    private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {
+    private func open(_ request: FileRequest) throws -> OutgoingFile {
         let descriptor: Int32
         do {
             descriptor = try services.files.open(request.file.id)
@@ -155,10 +151,11 @@ extension Connection {
             if let failure = error as? any FileOpenError, failure.lacksDescriptors { shared.shed() }
             throw error
         }
-        let isWhole = request.file.own == .complete
+        // Members verify the bytes themselves.
+        let (isWhole, isReader) = (request.file.own == .complete, request.signer == nil)
         return try OutgoingFile(
-            request.file.id, descriptor, length: request.bytes.upperBound, isFilling: !isWhole && request.signer != nil,
-            isWatched: isWhole && isWatched, services.verification)
+            request.file.id, descriptor, length: request.bytes.upperBound, isFilling: !isWhole && !isReader,
+            isWatched: isWhole && isReader && services.verification != nil, services.verification)
     }
 
     /// Called when the response has ended. Its last bytes may still be on their way.

@@ -22,7 +22,7 @@ extension Connection {
         guard outgoing.readableBytes > 0, let context else { return }
         isChannelEmpty = false
         let isLarge = outgoing.readableBytes > Self.largeResponse
-        context.writeAndFlush(wrapOutboundOut(.byteBuffer(outgoing)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(outgoing), promise: nil)
         outgoing.clear()
         if isLarge { followBacklog() }
     }
@@ -33,7 +33,7 @@ extension Connection {
     func followBacklog(to end: EventLoopFuture<Void>? = nil) {
         guard socket.unwritten > 0, let context else { return }
         // An empty write completes when everything before it is written.
-        let end = end ?? context.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer())))
+        let end = end ?? context.writeAndFlush(wrapOutboundOut(ByteBuffer()))
         let responses = ResponsePaceCheck(until: end, socket, settings)
         unsent = responses
         switch phase {
@@ -71,7 +71,7 @@ extension Connection {
         let last = outgoing
         outgoing.clear()
         // Completes after everything that is still to be written.
-        let written = context.writeAndFlush(wrapOutboundOut(.byteBuffer(last)))
+        let written = context.writeAndFlush(wrapOutboundOut(last))
         written.assumeIsolated().whenComplete { _ in
             self.endEncryption()
             if isOver, !self.isEncrypted || self.socket.unwritten == 0 { return self.close() }

@@ -7,8 +7,8 @@ import Transport
 /// answers. So it buffers at most one request, and any bytes that arrived together with that request.
 final class Connection: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
-    typealias OutboundIn = IOData
-    typealias OutboundOut = IOData
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
     enum Phase {
         /// Waiting for a request head, or the rest of one.

@@ -31,8 +31,6 @@ public struct EdgeSettings: Sendable {
     var downloadLimit: Int?
     /// The most connections with large `SendBuffers`.
     var largeBufferLimit = 2048
-    /// The most unsent bytes that the kernel holds for such a connection; nil leaves that to the kernel, which allows 4 MiB.
-    var largeUnsent: Int?
     /// See `AcceptPacingHandler`.
     var pacesAccepting = false
 
@@ -122,7 +120,7 @@ public struct EdgeSettings: Sendable {
     /// Lowers the limits so that this much memory is enough for the process. Call this after `fit(descriptors:)`.
     public mutating func fit(memory: ByteCount) {
         let limits = MemoryLimits(memory)
-        if limits.largeBuffers < largeBufferLimit { (largeBufferLimit, largeUnsent) = (limits.largeBuffers, 256 << 10) }
+        largeBufferLimit = min(largeBufferLimit, limits.largeBuffers)
         if limits.downloads < connectionLimit { downloadLimit = limits.downloads }
         guard limits.connections < connectionLimit else { return }
         (connectionLimit, pacesAccepting) = (limits.connections, true)

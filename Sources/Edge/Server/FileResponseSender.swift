@@ -10,21 +10,16 @@ import Transport
 
 /// A response in progress whose body comes from a file.
 ///
-/// The body is charged to the allowance slice by slice. Each slice is handed to the channel once it is in memory and
-/// verified. The bytes go from the page cache to the socket without being copied into this process. Loading and
-/// verifying happen on other threads, and everything else on the connection's event loop.
+/// The body is charged to the allowance slice by slice. Each slice is verified, copied, and then handed to the channel.
+/// `sendfile` would save the copy, but a later write to the file would change the bytes that wait in the kernel's
+/// buffers. Breaking off would not help then, since a client that resumes keeps what it has. Loading and verifying
+/// happen on other threads, and everything else on the connection's event loop.
 final class FileResponseSender {
     /// After this many slices in a row, other connections of the event loop get their turn.
     private static let slicesInARow = 4
-    /// The most bytes of a file that can be in flight. The kernel still reads such bytes from the page cache, so they
-    /// can change and are verified again before the next slice is sent. The number is the sum of the largest send and
-    /// receive buffers that Linux chooses by itself, 4 and 32 MiB.
-    private static let mostInFlight: Int64 = 36 << 20
     /// Bytes sent to a reader are added to the file's demand (`FileDemandCounter`) in steps of at least this size.
     /// Smaller steps would cost more, since each step may have to look up the place of a reader that is behind a proxy.
     private static let leastCounted: Int64 = 4 << 20
-    /// The shortest and the longest pause before checking again whether the withheld end of a response can be sent.
-    private static let checkPauses = TimeAmount.microseconds(100)...TimeAmount.milliseconds(100)
 
     private let connection: Connection
     private let request: FileRequest
@@ -38,7 +33,6 @@ final class FileResponseSender {
     /// The bytes that this response has reserved. They count towards the reader's limit. If the client is a member,
     /// they count towards the limit of the member's branch.
     private var reservation: ClientReservation
-    private var bodyEnd: WithheldBodyEnd
     /// Called once at the end, with the number of the file's bytes that were sent, and their speed if it is known.
     private let countSent: (Int64, BitRate?) -> Void
     private var timer: DownloadTimer?
@@ -58,12 +52,11 @@ final class FileResponseSender {
     private var counted: Int64 = 0
     /// Whether the client may be a program on this machine. True until a check shows otherwise.
     private var mayBeHere = true
-    private var isWatchingLength = false
 
     init(
         to request: FileRequest, on connection: Connection, _ status: HTTPStatus, head: ByteBuffer, file: OutgoingFile?,
-        remote: RemoteBody?, budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd,
-        timer: DownloadTimer?, countSent: @escaping (Int64, BitRate?) -> Void
+        remote: RemoteBody?, budget: ResponseBudget, reservation: ClientReservation, timer: DownloadTimer?,
+        countSent: @escaping (Int64, BitRate?) -> Void
     ) {
         self.connection = connection
         self.request = request
@@ -73,7 +66,6 @@ final class FileResponseSender {
         self.remote = remote
         self.budget = budget
         self.reservation = reservation
-        bodyEnd = end
         self.timer = timer
         self.countSent = countSent
         let transfer = LineTransfers.Transfer(
@@ -170,29 +162,22 @@ final class FileResponseSender {
         return nil
     }
 
-    /// `sendfile` would wait for the disk and block all connections of the event loop. So other threads load and verify
-    /// the bytes that are not in memory yet.
+    /// Waiting for the disk would block all connections of the event loop. So other threads load and verify the bytes
+    /// that are not in memory yet.
     private func load(_ slice: Range<Int64>, withHead: Bool, _ context: ChannelHandlerContext) {
         guard let file, !slice.isEmpty else { return write(slice, withHead: withHead, context) }
         let isUnchanged = self.file?.hasSameContent() ?? true
         guard withHead || isUnchanged else {
-            // The file has changed, so the client may have received wrong bytes. If the client resumes with a range
-            // request, it keeps these bytes, and can detect the error only by checking the digest header.
+            // A file that is being removed can no longer be verified. The client resumes, here or at another holder.
             isWriting = false
             return connection.close()
         }
-        // While pieces are being fetched, the file changes all the time. In that case, the bytes in flight are checked
-        // only once, before the end of the body is sent.
-        let checksEarlier = request.file.own == .complete || bodyEnd.isGuarded && bodyEnd.isReleased
-        // Encrypted bytes need no second check: they are copies, so a write to the file cannot change them.
-        let earlier =
-            checksEarlier && !connection.isEncrypted ? min(Self.mostInFlight, bodySent - Int64(slice.count)) : 0
-        guard !file.isReady(slice, after: earlier) else { return write(slice, withHead: withHead, context) }
+        guard !file.isReady(slice) else { return write(slice, withHead: withHead, context) }
         isLoading = true
         let isOver = isOver
         let loading = SharedServerState.loaders.runIfActive(eventLoop: loop) {
             // The client may have left while this task was queued.
-            if !isOver.isSet { try file.load(slice, after: earlier) }
+            if !isOver.isSet { try file.load(slice) }
         }
         loading.assumeIsolated().whenComplete { result in
             self.isLoading = false
@@ -205,89 +190,34 @@ final class FileResponseSender {
     }
 
     private func write(_ slice: Range<Int64>, withHead: Bool, _ context: ChannelHandlerContext) {
-        var parts = bodyEnd.parts(of: slice)
-        if connection.isEncrypted { (parts.file, parts.copy) = (slice.lowerBound..<slice.lowerBound, slice) }
-        var data: [IOData] = withHead ? [.byteBuffer(head)] : []
-        if let file, !parts.file.isEmpty {
-            let (start, end) = (Int(parts.file.lowerBound - file.start), Int(parts.file.upperBound - file.start))
-            data.append(.fileRegion(FileRegion(fileHandle: file.handle, readerIndex: start, endIndex: end)))
-        }
-        if let file, !parts.copy.isEmpty {
+        var body = ByteBuffer()
+        if let file, !slice.isEmpty {
             do {
-                data.append(.byteBuffer(try file.copy(parts.copy, with: connection.channel.allocator)))
+                body = try file.copy(slice, with: connection.channel.allocator)
             } catch {
                 return breakOff(error, isUnsent: withHead)
             }
             // The file was written to after it was verified, so the copy may be wrong.
-            if bodyEnd.isReleased, file.hasChanged { return load(slice, withHead: withHead, context) }
+            if file.hasChanged { return load(slice, withHead: withHead, context) }
         }
-        written += data.reduce(0) { $0 + Int64($1.readableBytes) }
-        let last = data.popLast() ?? .byteBuffer(ByteBuffer())
-        for part in data { context.write(connection.wrapOutboundOut(part), promise: nil) }
-        let future = context.writeAndFlush(connection.wrapOutboundOut(last))
+        written += Int64((withHead ? head.readableBytes : 0) + body.readableBytes)
+        if withHead { context.write(connection.wrapOutboundOut(head), promise: nil) }
+        let future = context.writeAndFlush(connection.wrapOutboundOut(body))
         // Often the socket takes everything at once, and `future` has already succeeded. Then the caller's loop
         // continues the download, not this closure. If this closure called `pump` in that case, the stack would grow
         // with each slice that a fast reader takes.
         var isReturned = false
         future.assumeIsolated().whenComplete { result in
-            switch result {
-            case .success where !parts.held.isEmpty: self.holdBack(parts.held)
-            case .success:
-                self.isWriting = false
-                if isReturned { self.pump() }
-            case .failure(let error):
-                self.isWriting = false
-                if let error = error as? IOError, error.errnoCode == EIO, self.isOnDisk {
-                    self.connection.services.unreadable(self.request.file.id, error)
-                }
-                self.connection.close()
-            }
+            self.isWriting = false
+            guard case .success = result else { return self.connection.close() }
+            if isReturned { self.pump() }
         }
         isReturned = true
-        if isWriting, !parts.file.isEmpty { watchLength() }
     }
 
-    /// If the file is cut short while a slice waits for the socket, `sendfile` sends nothing, and is called for ever.
-    private func watchLength() {
-        guard !exchange(&isWatchingLength, with: true) else { return }
-        loop.assumeIsolated().scheduleTask(in: .seconds(1)) { [weak self] in
-            guard let self else { return }
-            isWatchingLength = false
-            guard isCurrent, isWriting else { return }
-            // Unlike `breakOff`, this leaves the file open until the channel has let go of it.
-            guard file?.isShorter(than: remote?.end ?? request.bytes.upperBound) == true else { return watchLength() }
-            connection.close()
-        }
-    }
-
-    // MARK: The withheld end
-
-    /// Withholds the last bytes of the body until the client has taken the earlier bytes. Bytes that the client has
-    /// taken can no longer change.
-    private func holdBack(_ held: Range<Int64>, since began: NIODeadline = .now()) {
-        bodyEnd.hold()
-        let pause = TimeAmount.nanoseconds((NIODeadline.now() - began).nanoseconds / 2)
-        let bound = NIOLoopBound(self, eventLoop: loop)
-        loop.scheduleTask(in: min(max(pause, Self.checkPauses.lowerBound), Self.checkPauses.upperBound)) {
-            bound.value.release(held, since: began)
-        }
-    }
-
-    private func release(_ held: Range<Int64>, since began: NIODeadline) {
-        guard isCurrent, let context = connection.context else { return }
-        let copied = bodyEnd.copied(before: held)
-        guard connection.socket.unacknowledged <= copied, untaken <= copied else { return holdBack(held, since: began) }
-        bodyEnd.release()
-        load(held, withHead: false, context)
-        if !isWriting { pump() }
-    }
-
-    /// The number of bytes that were handed to the channel and may still change. Bytes that another machine has
-    /// acknowledged cannot change. Bytes in the receive queue of a program on this machine can still change, because
-    /// the queue refers to the page cache until the program reads them.
-    ///
-    /// This check misses two kinds of programs: those in another container of this machine, and those that pass bytes
-    /// on with `splice`, without reading them. For such programs, acknowledged bytes count as taken.
+    /// The number of bytes that were handed to the channel, and that the client has not taken. Another machine has taken
+    /// what it has acknowledged, and a program on this machine what it has read. A program in another container counts
+    /// as another machine.
     private var untaken: Int64 {
         let left = connection.socket.unacknowledged
         guard mayBeHere else { return left }
@@ -300,13 +230,12 @@ final class FileResponseSender {
 
     /// Checks how fast the client takes the response. Returns false if the response has stalled for too long.
     func keepsPace() -> Bool {
-        let (settings, isHolding) = (connection.settings, bodyEnd.isHolding)
-        let left = isHolding ? untaken : connection.socket.unacknowledged
+        let (settings, left) = (connection.settings, connection.socket.unacknowledged)
         // A client does not count as slow if the node's rate limit slows it down.
         let leastPace = min(settings.leastPace, (shared.line.part ?? .max) / 2)
         // Allowance for the rest of the response is reserved for this reader. While the allowance is scarce, the reader
         // keeps the reservation only by taking bytes at a normal pace.
-        let isScarce = !isHolding && allowance.remaining < request.file.length
+        let isScarce = allowance.remaining < request.file.length
         let (pace, silence) = progress.update(
             taken: written - left, leastPace: leastPace, isQueued: turns.isWaiting, mustBeBrisk: isScarce)
         connection.expect(within: settings.paceCheckInterval)
@@ -318,9 +247,8 @@ final class FileResponseSender {
             giveUp(because: .unreadable)
             return true
         }
-        // A buffering proxy reads everything at once, and then reads nothing until its reader has caught up. A program
-        // on this machine behaves in the same way while the rest of the response is in its receive queue.
-        let isBuffering = connection.isFromProxy || isHolding && connection.socket.unacknowledged == 0
+        // A buffering proxy reads everything at once, and then reads nothing until its reader has caught up.
+        let isBuffering = connection.isFromProxy
         connection.slot?.report(pace == .still && isBuffering ? .slow : pace)
         if isScarce { return silence < min(settings.scarceStallLimit, settings.stallLimit) }
         return silence < (isBuffering ? settings.proxyStallLimit : settings.stallLimit)
@@ -414,13 +342,7 @@ final class FileResponseSender {
         connection.noteEnd(of: request, sent: bodyOnWire, isComplete: isComplete)
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)
         if budget.sent > 0 { connection.logAccess(status, body: bodyOnWire) }
-        if isLoading {
-            // The reading thread still uses the descriptor. The completion handler in `load` closes the file.
-        } else if isWriting {
-            // The channel still uses the descriptor to write a slice. That write is over once the channel has closed.
-            connection.channel.closeFuture.assumeIsolated().whenComplete { _ in self.file?.close() }
-        } else {
-            file?.close()
-        }
+        // If the reading thread still uses the descriptor, the completion handler in `load` closes the file.
+        if !isLoading { file?.close() }
     }
 }

@@ -120,7 +120,7 @@ final class TorrentPeer {
             let file = try OutgoingFile(
                 id, files.open(id), length: batch.reads.upperBound, isFilling: false, isWatched: false, verification)
             defer { file.close() }
-            if !file.isReady(batch.reads, after: 0) { try file.load(batch.reads, after: 0) }
+            if !file.isReady(batch.reads) { try file.load(batch.reads) }
             return try file.copy(batch.reads, with: ByteBufferAllocator()).withUnsafeReadableBytes(batch.encoded)
         }.assumeIsolated().whenComplete { result in
             switch result {
@@ -145,7 +145,7 @@ final class TorrentPeer {
         guard isPaid else { return }
         connection.usage?.pay(claim.price.bytes, for: .serving)
         claim.end(wasPaid: true)
-        context.writeAndFlush(connection.wrapOutboundOut(.byteBuffer(ByteBuffer(bytes: bytes)))).assumeIsolated()
+        context.writeAndFlush(connection.wrapOutboundOut(ByteBuffer(bytes: bytes))).assumeIsolated()
             .whenSuccess {
                 self.endTransfer()
                 self.idleTicks = 0

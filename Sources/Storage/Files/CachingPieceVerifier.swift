@@ -117,20 +117,16 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         self.manifest = manifest
     }
 
-    public func isVerified(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) -> Bool {
+    public func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
         guard let stamp = Stamp(descriptor, isFilling: isFilling) else { return false }
         let isKnown = records.withLock { records in
             guard let index = records.index(forKey: file) else { return false }
-            return records.values[index].covers(max(0, bytes.lowerBound - earlier)..<bytes.upperBound, stamp)
+            return records.values[index].covers(bytes, stamp)
         }
         return isKnown && clinux_is_all_cached(descriptor, bytes.lowerBound, Int64(bytes.count)) != 0
     }
 
-    public func verify(
-        _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
-    ) throws {
+    public func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws {
         let isOutside = isOutside(file, descriptor)
         guard let manifest = try manifest(file) ?? records.withLock({ $0[file]?.manifest }) else {
             guard !isOutside else { throw DamagedPiece(0) }
@@ -140,27 +136,24 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         let reader = PieceChecker(manifest, on: descriptor, path: "\(file)")
         defer { if isOutside { records.withLock { $0[file]?.manifest = manifest } } }
         for _ in 0..<Self.tries {
-            try verify(bytes, after: earlier, isFilling: isFilling, reader)
-            if isVerified(bytes, after: earlier, of: file, isFilling: isFilling, on: descriptor) { break }
+            try verify(bytes, isFilling: isFilling, reader)
+            if isVerified(bytes, of: file, isFilling: isFilling, on: descriptor) { break }
         }
         if !isFilling { verifyAhead(after: bytes.upperBound - 1, of: manifest, descriptor) }
     }
 
-    private func verify(
-        _ bytes: Range<Int64>, after earlier: Int64, isFilling: Bool, _ reader: borrowing PieceChecker
-    ) throws(DamagedPiece) {
+    private func verify(_ bytes: Range<Int64>, isFilling: Bool, _ reader: borrowing PieceChecker) throws(DamagedPiece) {
         let (manifest, descriptor) = (reader.manifest, reader.descriptor)
         guard let stamp = Stamp.settled(descriptor, isFilling: isFilling) else { return }
         let whole = begin(manifest, stamp)
         let parts = PieceSubdivision(manifest.geometry)
-        let wanted = max(0, bytes.lowerBound - earlier)..<bytes.upperBound
-        for piece in manifest.geometry.pieces(covering: wanted) {
+        for piece in manifest.geometry.pieces(covering: bytes) {
             let asked = manifest.geometry.bytes(of: piece).clamped(to: bytes)
             if whole[piece], clinux_is_all_cached(descriptor, asked.lowerBound, Int64(asked.count)) != 0 { continue }
             let place = PieceKey(file: manifest.file, piece: piece)
             func missing() -> [Int] {
                 let known = self.known(place, stamp)
-                return parts.covering(wanted, in: piece).filter { part in
+                return parts.covering(bytes, in: piece).filter { part in
                     let asked = parts.bytes(of: part, in: piece).clamped(to: bytes)
                     return known & PieceSubdivision.set([part]) == 0
                         || clinux_is_all_cached(descriptor, asked.lowerBound, Int64(asked.count)) == 0
@@ -286,7 +279,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         aheadCount.wrappingAdd(1, ordering: .relaxed)
         aheadQueue.async {
             let reader = PieceChecker(manifest, on: copy, path: "\(manifest.file)")
-            try? self.verify(next, after: 0, isFilling: false, reader)
+            try? self.verify(next, isFilling: false, reader)
             close(copy)
             self.aheadCount.wrappingSubtract(1, ordering: .relaxed)
         }

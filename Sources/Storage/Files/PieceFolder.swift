@@ -3,7 +3,7 @@ import Glibc
 public import Overlay
 public import Primitives
 
-/// The folder that stores the files' bytes. Each FileID has one file on disk, so that `sendfile` can serve any range.
+/// The folder that stores the files' bytes. Each FileID has one file on disk, so that any range can be read at once.
 ///
 /// A file's path is `<first two characters of the FileID>/<FileID>`. While pieces are missing, disk space for the whole
 /// file is reserved. `incoming/` holds files that are being posted. The database records which pieces are present.
