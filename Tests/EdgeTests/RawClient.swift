@@ -50,12 +50,15 @@ final class RawClient: @unchecked Sendable {
         address.sin_family = sa_family_t(AF_INET)
         address.sin_port = endpoint.port.bigEndian
         address.sin_addr.s_addr = word.bigEndian
-        let result = withUnsafePointer(to: &address) {
+        guard Self.connect(descriptor, to: address) == 0 else { throw Failure() }
+    }
+
+    private static func connect(_ descriptor: Int32, to address: sockaddr_in) -> Int32 {
+        withUnsafePointer(to: address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+                Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
-        guard result == 0 else { throw Failure() }
     }
 
     deinit {
@@ -65,9 +68,9 @@ final class RawClient: @unchecked Sendable {
     /// Resets the connection at once. Bytes that were sent and not read are lost.
     func abort() {
         // After `shutdown`, the reset would wait for the next data, which a full window keeps away.
-        var nowhere = sockaddr()
-        nowhere.sa_family = sa_family_t(AF_UNSPEC)
-        _ = connect(descriptor, &nowhere, socklen_t(MemoryLayout<sockaddr>.size))
+        var nowhere = sockaddr_in()
+        nowhere.sin_family = sa_family_t(AF_UNSPEC)
+        _ = Self.connect(descriptor, to: nowhere)
     }
 
     /// Whether no bytes have arrived.
