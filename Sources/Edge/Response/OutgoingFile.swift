@@ -83,8 +83,6 @@ struct OutgoingFile {
         return now.length == before.length && now.modified == before.modified
     }
 
-    func isShorter(than length: Int64) -> Bool { currentState.map { $0.length < length - start } ?? false }
-
     private var currentState: State? {
         try? handle.withUnsafeFileDescriptor { descriptor in
             var facts = stat()
