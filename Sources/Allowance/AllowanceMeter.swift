@@ -95,9 +95,10 @@ public struct AllowanceMeter: Sendable {
 
     /// Spends reserved bytes. Returns false if the lease does not cover them yet: request a renewal, and wait for
     /// `extend`.
-    public mutating func debit(_ size: ByteCount, from kind: TrafficClass) -> Bool {
+    /// - Parameter least: the lease has to cover so many bytes, even if `size` is smaller.
+    public mutating func debit(_ size: ByteCount, from kind: TrafficClass, ifLeased least: ByteCount = .zero) -> Bool {
         precondition(size >= .zero && size <= reserved[kind], "only reserved bytes are debited")
-        guard admits(kind), !exceedsLimits(size, of: kind), cover(size, of: kind) else { return false }
+        guard admits(kind), !exceedsLimits(size, of: kind), cover(max(size, least), of: kind) else { return false }
         reserved[kind] -= size
         spent[kind] += size
         return true

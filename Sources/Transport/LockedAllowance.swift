@@ -126,11 +126,13 @@ public final class LockedAllowance: Sendable {
     /// Spends reserved bytes. Returns false if they cannot be spent now, usually because the lease on disk does not
     /// cover them yet. In this case `resume` is called once, on another thread, when the caller should try again. If
     /// the allowance is already closed, `resume` is never called.
+    /// - Parameter least: the lease has to cover so many bytes, even if `size` is smaller.
     public func debit(
-        _ size: ByteCount, from traffic: TrafficClass, orResume resume: @escaping @Sendable () -> Void
+        _ size: ByteCount, from traffic: TrafficClass, ifLeased least: ByteCount = .zero,
+        orResume resume: @escaping @Sendable () -> Void
     ) -> Bool {
         renewing { state in
-            if state.meter.debit(size, from: traffic) { return true }
+            if state.meter.debit(size, from: traffic, ifLeased: least) { return true }
             if !state.meter.isClosed { state.waiters.append(resume) }
             return false
         }

@@ -15,7 +15,7 @@ struct LastWordsTests {
 
     @Test
     func `refuses a download that has waited for a lease since before it said anything`() async throws {
-        let world = try await EdgeWorld(length: 3_000_000, meter: .once(.kibibytes(100)))
+        let world = try await EdgeWorld(length: 3_000_000, meter: .once(.kibibytes(300)))
         let client = try world.client()
         try await client.send(world.get() + world.get("/nothing"))
         #expect(try await world.settled { $0.allowance.usage.reserved.serving > .zero })

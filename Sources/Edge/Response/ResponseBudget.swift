@@ -13,7 +13,8 @@ import Transport
 /// kernel has sent the slice. So the reservation includes the surplus for one slice only: the next one. The surplus for
 /// each later slice is reserved when that slice is due, if the allowance has room.
 struct ResponseBudget: Sendable {
-    /// The most bytes that are paid at once. `SendBuffers` and the line's turns make the slices smaller.
+    /// The most bytes that are paid at once. `SendBuffers` and the line's turns make the slices smaller. A response
+    /// begins only when the lease covers so many bytes of it.
     static let slice: Int64 = 1 << 20
     /// Bytes reserved in advance for an open-ended range.
     static let window: Int64 = 64 << 20
@@ -92,8 +93,11 @@ struct ResponseBudget: Sendable {
         // The period's number is read before the bytes are charged. So if a new period begins in between, unsent bytes
         // are not given back to the new period.
         if isFirst { periodNumber = allowance.periodNumber }
-        guard allowance.debit(ByteCount(due), from: traffic, orResume: resume) else {
-            return allowance.exceedsLimits(ByteCount(due), of: traffic) ? .exhausted : .wait
+        // If the next lease cannot be written, a response that has not begun can still be refused with advice.
+        let beginning = isFirst ? min(reserved, headCost + cost.of(min(Self.slice, Int64(rest.count)))) : 0
+        let needed = ByteCount(max(due, beginning))
+        guard allowance.debit(ByteCount(due), from: traffic, ifLeased: needed, orResume: resume) else {
+            return allowance.exceedsLimits(needed, of: traffic) ? .exhausted : .wait
         }
         let slice = rest.lowerBound..<rest.lowerBound + count
         rest = slice.upperBound..<rest.upperBound
