@@ -10,6 +10,15 @@ extension HTTPRequestHead {
     /// git follows a redirect only for the first request of a clone.
     var followsRedirects: Bool { !isAgent("git/") && !isAgent("jgit/") }
 
+    /// Whether wget asks for the rest of a file. Without `--continue`, it forgets after a redirect that it has the beginning, and
+    /// reports success with a cut file, or with the whole file appended to that beginning.
+    func mayForgetRange(of request: FileRequest) -> Bool {
+        request.bytes.lowerBound > 0 && method == .get && isAgent("wget/1.")
+    }
+
+    /// Whether that has happened.
+    var hasForgottenRange: Bool { isAgent("wget/1.") && queryValue("rest") != nil && only("range") == nil }
+
     /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
     /// has a `filename`, which version 1.73 takes for the whole path.
     func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }

@@ -9,6 +9,10 @@ extension Connection {
     func serveReader(_ request: FileRequest) {
         // The file exists even if nobody can send it now, and another holder might describe it differently.
         if head.method == .head, head.isSyncing(request.link), (try? send(request)) != nil { return }
+        guard !head.hasForgottenRange else {
+            return refuse(
+                HTTPError(.conflict, "The download has moved to another node; resume it with wget --continue."))
+        }
         if let renewal = request.resource.budgetRenewal(shared) {
             let pause = max(.seconds(1), renewal - services.wallTime())
             return askToRetry(

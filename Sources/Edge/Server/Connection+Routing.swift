@@ -42,7 +42,7 @@ extension Connection {
             ? ClientAction(route.choice, hasWaited: request.isResolved) : route.action(hasWaited: query.hasWaited)
         let notes = Redirect.Notes(
             back: route.wayBack, sender: route.isCounted && isGet ? services.own.short : nil,
-            isFull: !route.canServeHere && isGet && query.tried.isEmpty)
+            isFull: !route.canServeHere && isGet && query.tried.isEmpty, isForRest: head.mayForgetRange(of: request))
         if route.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
@@ -95,7 +95,9 @@ extension Connection {
         if let mirrors = current.mirrors { query.mirrors = mirrors.links.map(\.forRouter) }
         query.port = head.linkPort(at: localPort, isFromProxy: isFromProxy)
         (query.isCrawler, query.carried) = (currentReader.isCrawler, isFromProxy ? .zero : carried)
-        if !head.followsRedirects || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes {
+        if !head.followsRedirects || head.mayForgetRange(of: request)
+            || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes
+        {
             query.staysAt = services.own.short
         }
         return query

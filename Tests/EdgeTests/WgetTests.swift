@@ -1,0 +1,54 @@
+import Primitives
+import Routing
+import Testing
+
+@testable import Edge
+
+/// Without `--continue`, wget forgets its range when it follows a redirect.
+@Suite("A download that wget resumes") struct WgetTests {
+    private let other = NodeID(Bytes32(9, 9, 9, 9))
+    private let wget = "User-Agent: Wget/1.21.3"
+    private let rest = "Range: bytes=1000-"
+
+    private func world(copy: RoutingFile.OwnCopy) async throws -> EdgeWorld {
+        let world = try await EdgeWorld(length: 3_000_000, share: .megabytes(100), copy: copy)
+        world.route(other, url: "http://other.example", remaining: .gigabytes(1000))
+        world.routing.apply(.file(world.facts(of: world.file, copy, holders: [other])))
+        return world
+    }
+
+    @Test func `stays at a node that redirects other readers`() async throws {
+        let world = try await world(copy: .complete)
+        func statuses(_ agent: String, from networks: ClosedRange<UInt32>) async throws -> Set<Int> {
+            var statuses: Set<Int> = []
+            for network in networks {
+                let request = world.get(nil, agent, rest)
+                statuses.insert(try await world.client(network: network).exchange(request).status)
+            }
+            return statuses
+        }
+        #expect(try await statuses(wget, from: 1...8) == [206])
+        #expect(try await statuses("User-Agent: curl/8.0", from: 9...16).contains(302))
+        await world.stop()
+    }
+
+    @Test func `is marked when it has to go elsewhere`() async throws {
+        let world = try await world(copy: .none)
+        func isMarked(_ request: String) async throws -> Bool {
+            try #require(try await world.client().exchange(request)["Location"]).contains("&rest")
+        }
+        #expect(try await isMarked(world.get(nil, wget, rest)))
+        #expect(try await !isMarked(world.get(nil, wget)))
+        #expect(try await !isMarked(world.get(nil, "User-Agent: curl/8.0", rest)))
+        await world.stop()
+    }
+
+    @Test func `fails there if the range is forgotten, and goes on if it is kept`() async throws {
+        let world = try await EdgeWorld()
+        let (client, marked) = (try world.client(), world.path + "?rest")
+        #expect(try await client.exchange(world.get(marked, wget, rest)).status == 206)
+        #expect(try await client.exchange(world.get(marked, "User-Agent: curl/8.0")).status == 200)
+        #expect(try await client.exchange(world.get(marked, wget)).status == 409)
+        await world.stop()
+    }
+}
