@@ -126,6 +126,22 @@ def unreadable_copy(bench, figures: Figures) -> None:
     with_read_errors(bench, figures, is_own=False)
 
 
+def unreadable_only_copy(bench, figures: Figures) -> None:
+    """Read errors in a file that no other node has."""
+    large(bench)
+    with company(bench) as other, medium_of_files(bench) as medium:
+        bench.link, bench.digest = bench.node.post(bench.file, 0)[0], sha256(bench.file)
+        until(20, lambda: offers(other, bench), "the other node knows the file")
+        medium.lose_end(copy_of(bench.node, bench.link))
+        first = download(bench.link)
+        figures.promise("the reader who meets them", f"curl {first.exit}", "fails", first.exit != 0)
+        bench.trouble(figures, "the file")
+        until(20, lambda: not offers(other, bench), "the other node knows that it is not offered here")
+        statuses = {download(bench.link).status for _ in range(10)}
+        figures.promise("ten more readers get", str(statuses), "503", statuses == {503})
+        figures.promise("offered here", str(is_offered := offers(bench.node, bench)), "no", not is_offered)
+
+
 def with_read_errors(bench, figures: Figures, is_own: bool) -> None:
     """As on a real disk, a bad block can be read again once it has been written."""
     large(bench)
@@ -313,4 +329,4 @@ def full_log(bench, figures: Figures) -> None:
     figures.figure("the log's last line", lines[-1].partition("] ")[2] or lines[-1])
 
 
-FAULTS = [unreadable, unreadable_copy, remounted, filling, stuck, unread_log, full_log]
+FAULTS = [unreadable, unreadable_copy, unreadable_only_copy, remounted, filling, stuck, unread_log, full_log]

@@ -213,6 +213,8 @@ class Reader:
     # By the port they came from.
     counts: Counter[int] = field(default_factory=Counter)
     tag: str = ""
+    # The status of each request; 0 if none came.
+    statuses: list[int] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.thread = threading.Thread(target=self.read, daemon=True)
@@ -221,9 +223,11 @@ class Reader:
     def read(self, headers: dict[str, str] | None = None) -> None:
         address = urlsplit(self.link)
         connection = http.client.HTTPConnection(address.hostname, address.port, timeout=20)
+        self.statuses.append(0)
         with suppress(OSError, http.client.HTTPException):
             connection.request("GET", f"{address.path}?{address.query}", headers=headers or {})
             response = connection.getresponse()
+            self.statuses[-1] = response.status
             if response.status == 302:
                 self.link = response.headers["Location"]
                 return self.read(headers)
@@ -269,7 +273,7 @@ def serve(arena: Arena, delay: Callable[[RoadNode], None] | None = None) -> Kill
         reader.resume(direct)
         victim.direct += reader.counts[victim.port]
     if any(bytes(reader.body) != arena.expected(file) for reader in readers):
-        kill.faults.append(f"a download was not right: {[len(reader.body) for reader in readers]}")
+        kill.faults.append(f"a download was not right: {[(len(reader.body), reader.statuses) for reader in readers]}")
     kill.outcome = "downloads resumed" if cut else "no download was cut"
     kill.faults += arena.judge(victim)
     return kill
