@@ -164,9 +164,9 @@ SCENES = [single("service", source_service.measure)] if package.is_installed() e
     ScenePlan("folders", setup, FOLDERS),
     ScenePlan("urls", setup, URLS),
     ScenePlan("clients", setup, CLIENTS, ("nginx", "zsync")),
-    ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations, source_sites.protected_folder, source_sites.earlier_lines), ("nginx",)),
-    ScenePlan("apache", setup, source_sites.parts(ApacheSite), ("apache2",), Tier.ALL),
-    ScenePlan("caddy", setup, source_sites.parts(CaddySite), ("caddy",), Tier.ALL),
+    ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations, source_sites.protected_folder, source_sites.earlier_lines), ("nginx", "wget")),
+    ScenePlan("apache", setup, source_sites.parts(ApacheSite), ("apache2", "wget"), Tier.ALL),
+    ScenePlan("caddy", setup, source_sites.parts(CaddySite), ("caddy", "wget"), Tier.ALL),
     *separate(setup, named(source_clients.pacman), *PACMAN, tier=Tier.ALL),
     *separate(setup, LONG_PARTS, "nginx", tier=Tier.LONG),
 ]

@@ -7,10 +7,12 @@ import statistics
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 from urllib.parse import quote
 
+from harness import wget
 from harness.existing_sites import NginxSite, Site
 from harness.network import Plan, free_ports, until
 from harness.origins import Origin, Resource
@@ -28,7 +30,7 @@ NEAREST = READERS // len(COUNTRIES)
 
 
 def parts(kind: type[Site]) -> dict[str, Part]:
-    return {part.__name__: partial(part, kind) for part in (old_links, by_size, programs, spent)}
+    return {part.__name__: partial(part, kind) for part in (old_links, by_size, programs, spent, resuming)}
 
 
 def old_links(kind: type[Site], scene: Scene) -> None:
@@ -180,6 +182,22 @@ def spent(kind: type[Site], scene: Scene) -> None:
         owner = Visitor(node).enter(welcome)
         expect("the owner's pages on the machine", {owner.page(path).status for path in ("/", "/-/settings")}, {200})
         expect("  through a web server", answers(Visitor(node, owner.fields | {"X-Forwarded-For": "192.0.2.1"})), False)
+
+
+def resuming(kind: type[Site], scene: Scene) -> None:
+    """The node dies under wget, which then meets the site's redirect."""
+    root, expect = scene.folder.folder("resuming"), scene.figures.expect
+    content = write(root / "files/film.mp4", wget.LENGTH)
+    for folder in root.parent, root, root / "files":
+        folder.chmod(0o755)
+    with scene.new_network("dying", [Plan("dying", "DE")]) as network, ExitStack() as stack:
+        [node] = network.nodes
+        node.succeed("source", "add", "downloads", str(root / "files"))
+        site = stack.enter_context(kind(root, node.port, printed=node.succeed("web-server", kind.name, "--old-links")))
+        downloads = [stack.enter_context(wget.HeldWget(f"{site.url}/files/film.mp4", root.parent, *way)) for way in wget.WAYS]
+        node.kill()
+        expect(f"{kind.name}: wget, with a named file, and with --continue", wget.outcomes(downloads, content), ["failed", "failed", "right"])
+        expect("  the first again with --continue", downloads[0].again(content, "--continue"), "right")
 
 
 def answers(visitor: Visitor) -> bool:
