@@ -32,22 +32,38 @@ import Testing
         await world.stop()
     }
 
-    @Test func `is marked when it has to go elsewhere`() async throws {
+    @Test func `goes elsewhere only after its range has survived a redirect`() async throws {
         let world = try await world(copy: .none)
-        func isMarked(_ request: String) async throws -> Bool {
-            try #require(try await world.client().exchange(request)["Location"]).contains("&rest")
+        func location(_ request: String) async throws -> String {
+            try #require(try await world.client().exchange(request, hasBody: false)["Location"])
         }
-        #expect(try await isMarked(world.get(nil, wget, rest)))
-        #expect(try await !isMarked(world.get(nil, wget)))
-        #expect(try await !isMarked(world.get(nil, "User-Agent: curl/8.0", rest)))
+        #expect(try await location(world.get(nil, wget, rest)) == "?rest")
+        #expect(try await location(world.get(world.path + "?by=anna", wget, rest)) == "?by=anna&rest")
+        let others = [
+            world.get(world.path + "?rest", wget, rest), world.get(nil, wget),
+            world.get(nil, "User-Agent: curl/8.0", rest), world.get(nil, wget, rest, method: "HEAD"),
+        ]
+        for request in others { #expect(try await location(request).hasPrefix("http://other.example/")) }
         await world.stop()
     }
 
-    @Test func `fails there if the range is forgotten, and goes on if it is kept`() async throws {
+    @Test func `is not counted against the holder until it goes there`() async throws {
+        let world = try await world(copy: .none)
+        _ = try await world.client().exchange(world.get(nil, wget, rest))
+        #expect(world.routing.takeBorrowed().isEmpty)
+        _ = try await world.client().exchange(world.get(world.path + "?rest", wget, rest))
+        #expect(!world.routing.takeBorrowed().isEmpty)
+        await world.stop()
+    }
+
+    @Test func `fails if the range is forgotten, and goes on if it is kept`() async throws {
         let world = try await EdgeWorld()
         let (client, marked) = (try world.client(), world.path + "?rest")
         #expect(try await client.exchange(world.get(marked, wget, rest)).status == 206)
         #expect(try await client.exchange(world.get(marked, "User-Agent: curl/8.0")).status == 200)
+        // With --content-disposition, it first asks for the name.
+        #expect(try await client.exchange(world.get(marked, wget, method: "HEAD"), hasBody: false).status == 200)
+        #expect(try await client.exchange(world.get(marked + "=1", wget)).status == 200)
         #expect(try await client.exchange(world.get(marked, wget)).status == 409)
         await world.stop()
     }

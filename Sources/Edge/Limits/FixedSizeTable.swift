@@ -27,6 +27,10 @@ struct FixedSizeTable<Value> {
         (slots[chosen], values[chosen]) = ((key, rank), value)
     }
 
+    mutating func remove(_ key: UInt64) {
+        for place in places(of: key) where slots[place].key == key { (slots[place], values[place]) = ((0, .min), nil) }
+    }
+
     /// Whether `set` would replace no other entry of this rank or a higher one.
     func hasRoom(for key: UInt64, below rank: Int64) -> Bool {
         places(of: key).contains { slots[$0].key == key || slots[$0].rank < rank }

@@ -12,12 +12,19 @@ extension HTTPRequestHead {
 
     /// Whether wget asks for the rest of a file. Without `--continue`, it forgets after a redirect that it has the beginning, and
     /// reports success with a cut file, or with the whole file appended to that beginning.
-    func mayForgetRange(of request: FileRequest) -> Bool {
-        request.bytes.lowerBound > 0 && method == .get && isAgent("wget/1.")
+    var mayForgetRange: Bool { method == .get && isAgent("wget/1.") && has("range") && !isWgetOnTrial }
+
+    /// Whether that has happened. See `Connection.tryRedirectOnWget`.
+    var hasForgottenRange: Bool { isWgetOnTrial && method == .get && !has("range") }
+
+    /// The query as the reader's link has it, without what that redirect has added.
+    public var queryOfLink: String? {
+        guard isWgetOnTrial, let text = queryText else { return queryText }
+        let others = text.split(separator: "&", omittingEmptySubsequences: false).filter { $0 != "rest" }
+        return others.isEmpty ? nil : others.joined(separator: "&")
     }
 
-    /// Whether that has happened.
-    var hasForgottenRange: Bool { isAgent("wget/1.") && queryValue("rest") != nil && only("range") == nil }
+    private var isWgetOnTrial: Bool { queryValue("rest")?.isEmpty == true && isAgent("wget/1.") }
 
     /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
     /// has a `filename`, which version 1.73 takes for the whole path.
@@ -25,7 +32,7 @@ extension HTTPRequestHead {
 
     /// Whether a folder's own `index.html` takes the place of its list. A browser could only save that file, and rclone would delete
     /// its copies of all that it does not name.
-    var wantsOwnIndex: Bool { !isAgent("mozilla/") && !isAgent("rclone/") && queryText == nil }
+    var wantsOwnIndex: Bool { !isAgent("mozilla/") && !isAgent("rclone/") && queryOfLink == nil }
 
     /// ffmpeg, and the players that are built on it, keep one connection for the segments of a stream until they are redirected.
     func losesConnection(forFileCalled name: [UInt8]) -> Bool {

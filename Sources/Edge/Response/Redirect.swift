@@ -25,8 +25,6 @@ struct Redirect {
         var sender: ShortID?
         /// Whether that node cannot serve the reader, who must then not be sent back.
         var isFull = false
-        /// Whether the reader has the file's beginning, and may forget that on the way.
-        var isForRest = false
     }
 
     /// The head up to the notes.
@@ -130,7 +128,6 @@ extension Redirect.Notes {
             buffer.write(hexadecimal: sender.word)
         }
         if isFull { buffer.writeStaticString("&full") }
-        if isForRest { buffer.writeStaticString("&rest") }
         guard let back else { return }
         buffer.writeStaticString("&back=")
         buffer.write(decimal: Int64(back.milliseconds))

@@ -58,6 +58,10 @@ extension Connection {
         guard !answerProxyCheck(), !answerSiteQuestion() else { return }
         do throws(HTTPError) {
             let target = try head.target(decodingInto: &decodedPath)
+            if head.hasForgottenRange {
+                throw HTTPError(
+                    .conflict, "The download has to move to another server; resume it with wget --continue.")
+            }
             if target == .nothing, followStableName(hasWaited: hasWaited) { return }
             if target == .nothing, let (website, segments) = websiteTarget {
                 return answer(path: segments, of: website)
@@ -223,6 +227,8 @@ extension Connection {
         case .met: break
         }
         let request = FileRequest(head, for: resource, from: client, isResolved: isResolved)
+        // Programs take 416 to mean that they have all of the file.
+        guard !refuseOtherVersion(of: request) else { return }
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")

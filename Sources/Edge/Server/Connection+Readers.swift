@@ -9,10 +9,6 @@ extension Connection {
     func serveReader(_ request: FileRequest) {
         // The file exists even if nobody can send it now, and another holder might describe it differently.
         if head.method == .head, head.isSyncing(request.link), (try? send(request)) != nil { return }
-        guard !head.hasForgottenRange else {
-            return refuse(
-                HTTPError(.conflict, "The download has moved to another node; resume it with wget --continue."))
-        }
         if let renewal = request.resource.budgetRenewal(shared) {
             let pause = max(.seconds(1), renewal - services.wallTime())
             return askToRetry(
@@ -172,6 +168,7 @@ extension Connection {
     func redirect(
         _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
     ) {
+        guard !tryRedirectOnWget() else { return }
         if let mirrors = current.mirrors, let link = mirrors[node] {
             return redirect(request, to: link, for: mirrors.wish)
         }

@@ -33,6 +33,12 @@ extension Connection {
         let failure = failed?.isSure == false && !isSecondTry ? limit(on: request) : failure
         if failure != nil { query.ownRemaining = .zero }
         if case .overQuota = failure { query.hasHadItsPart = true }
+        // This redirect leads back here, so it must not count as one to the holder.
+        if head.mayForgetRange, case let choice = services.routing.preview(query, at: now).choice,
+            case .redirect = choice
+        {
+            return (ClientAction(choice, hasWaited: true), query, Redirect.Notes())
+        }
         let route = isGet ? services.routing.decide(query, at: now) : services.routing.preview(query, at: now)
         if !route.holdersToCheck.isEmpty {
             services.backend.redirecting(to: route.holdersToCheck, ByteCount(request.bytes.count))
@@ -42,7 +48,7 @@ extension Connection {
             ? ClientAction(route.choice, hasWaited: request.isResolved) : route.action(hasWaited: query.hasWaited)
         let notes = Redirect.Notes(
             back: route.wayBack, sender: route.isCounted && isGet ? services.own.short : nil,
-            isFull: !route.canServeHere && isGet && query.tried.isEmpty, isForRest: head.mayForgetRange(of: request))
+            isFull: !route.canServeHere && isGet && query.tried.isEmpty)
         if route.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
@@ -75,6 +81,7 @@ extension Connection {
     func noteEnd(of request: FileRequest, sent: Int64, isComplete: Bool) {
         carried += ByteCount(sent)
         guard !isComplete || current.ranges?.isAtEnd != false else { return }
+        noteVersion(of: request, isComplete: isComplete)
         if let sender = current.sender.take() { services.routing.note(.ended(isComplete: isComplete), with: sender) }
         if let holder = current.witnessAgainst.take(), isComplete {
             services.routing.note(.witnessed(network: request.client.network), with: holder)
@@ -95,7 +102,7 @@ extension Connection {
         if let mirrors = current.mirrors { query.mirrors = mirrors.links.map(\.forRouter) }
         query.port = head.linkPort(at: localPort, isFromProxy: isFromProxy)
         (query.isCrawler, query.carried) = (currentReader.isCrawler, isFromProxy ? .zero : carried)
-        if !head.followsRedirects || head.mayForgetRange(of: request)
+        if !head.followsRedirects || head.mayForgetRange
             || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes
         {
             query.staysAt = services.own.short

@@ -47,6 +47,7 @@ extension Connection {
 
     /// The query stays as it is. So the publisher finds its own token in `via`, and does not choose this node again.
     func sendBack(to home: String) {
+        guard !tryRedirectOnWget() else { return }
         let target = home + head.pathText + (head.queryText.map { "?" + $0 } ?? "")
         respond(bare: .found, contentLength: 0) {
             $0.writeStaticString("Location: ")

@@ -21,6 +21,7 @@ final class SharedServerState: Sendable {
     let negativeCache = NegativeCache()
     let recentRedirects = RecentRedirects()
     let knownReaders = KnownReaders()
+    let begunDownloads = BegunDownloads()
     let answerQuotas = AnswerQuotas()
     let line: SharedLine
     /// For the samples by which members measure the line.

@@ -7,7 +7,8 @@ extension Connection {
     /// redirects to the file's link at this node, which has all the other answers.
     func followStableName(hasWaited: Bool) -> Bool {
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
-        guard head.method == .get, head.query == nil, head.has("user-agent"), !head.isSignedByNode,
+        guard head.method == .get, head.queryOfLink == nil, head.has("user-agent"),
+            !head.isSignedByNode,
             let named = namedFile, !PathFile.isBound(named.name), let file = services.routing.file(named.file),
             file.publisher == services.own,
             !file.id.isPrivate,
@@ -18,6 +19,7 @@ extension Connection {
         guard resource.budgetRenewal(shared) == nil, !mayHaveMirrors(resource) else { return false }
         noteProxy()
         guard !refuseIfBlocked(by: file.publisher) else { return true }
+        guard !tryRedirectOnWget() else { return true }
         let request = FileRequest(head, for: resource, from: client, isResolved: hasWaited)
         guard request.range != .unsatisfiable, head.precondition(for: resource.tag, modified: resource.modified) == .met
         else { return false }

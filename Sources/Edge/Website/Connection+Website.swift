@@ -88,6 +88,7 @@ extension Connection {
     }
 
     private func send(_ response: WebResponse) {
+        if [.movedPermanently, .found, .seeOther].contains(response.status), tryRedirectOnWget() { return }
         guard let traffic = traffic(for: response) else {
             let pause = max(.seconds(1), services.untilAffordable(ByteCount(response.body.count)))
             return askToRetry(after: pause, "This node has spent its allowance.")

@@ -99,7 +99,7 @@ extension Library: PathBackend {
             throw HTTPError(
                 .forbidden, "The publisher of this file does not let other sites use it; open its address directly.")
         }
-        let query = head.queryText.flatMap { $0.isEmpty || mustBePosted ? nil : $0 }
+        let query = head.queryOfLink.flatMap { $0.isEmpty || mustBePosted ? nil : $0 }
         var key =
             source.url == nil
             ? segments.map(PercentEncoding.encode).joined(separator: "/") : Self.normal(request.encodedPath)

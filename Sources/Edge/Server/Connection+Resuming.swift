@@ -1,0 +1,65 @@
+import NIOCore
+import Primitives
+
+// Keeps a resumed download from ending with a spoilt file. See Sources/Decisions/0076-Resumed-downloads.md.
+extension Connection {
+    /// Call this before any redirect. It sends a resuming wget back to this node, which then sees whether the range survives.
+    /// - Returns: whether the request has been answered.
+    func tryRedirectOnWget() -> Bool {
+        guard head.mayForgetRange else { return false }
+        let target = (mayBeOldLink ? services.url() + head.pathText : "") + "?"
+        respond(bare: .found, contentLength: 0) {
+            $0.writeStaticString("Location: ")
+            $0.write(url: (target + (head.queryText.map { $0 + "&" } ?? "") + "rest").utf8)
+            $0.writeStaticString("\r\nCache-Control: no-store\r\n")
+        }
+        return true
+    }
+
+    /// An existing site drops the query of a request that it hands over.
+    private var mayBeOldLink: Bool {
+        guard mayBeProxy, let first = try? head.segments().first else { return false }
+        return services.paths?.hasPaths(below: first) == true && !isOfMember(first)
+    }
+
+    /// Refuses the rest of a file to a reader who has the beginning of an earlier one at the same path.
+    /// - Returns: whether the request has been answered.
+    func refuseOtherVersion(of request: FileRequest) -> Bool {
+        guard let download = pathDownload(of: request) else { return false }
+        let (tag, now) = (request.resource.tag, services.now())
+        if head.resumesAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now), begun != tag {
+            refuse(HTTPError(.conflict, "This file has changed since your download began; download it from the start."))
+            return true
+        }
+        if request.isForWholeFile { shared.begunDownloads.begin(download, of: tag, at: now) }
+        return false
+    }
+
+    /// Call this when a response with bytes of a file has ended.
+    func noteVersion(of request: FileRequest, isComplete: Bool) {
+        guard let download = pathDownload(of: request) else { return }
+        if !isComplete {
+            shared.begunDownloads.breakOff(download, of: request.resource.tag, at: services.now())
+        } else if request.isForWholeFile {
+            shared.begunDownloads.end(download, of: request.resource.tag)
+        }
+    }
+
+    /// Nil for a link with an ID, whose bytes never change.
+    private func pathDownload(of request: FileRequest) -> BegunDownloads.Download? {
+        guard request.link.isAtPath, request.signer == nil, head.method == .get else { return nil }
+        return BegunDownloads.Download(of: decodedPath, query: head.queryOfLink, by: currentReader.identity)
+    }
+}
+
+extension FileRequest {
+    fileprivate var isForWholeFile: Bool { range == .whole || isOpenEnded && bytes.lowerBound == 0 }
+}
+
+extension HTTPRequestHead {
+    /// Whether the request is for a later part, and does not say of which version.
+    fileprivate var resumesAnyVersion: Bool {
+        value(of: "range")?.hasPrefix("bytes=0-") == false && !has("if-range") && !has("if-match")
+            && !has("if-unmodified-since")
+    }
+}

@@ -1,0 +1,112 @@
+"""Downloads by wget break off, and meet a redirect or another version when it resumes them. It may fail, but must not spoil its file."""
+
+from collections.abc import Callable
+from urllib.parse import urlsplit
+
+from harness import wget
+from harness.mirrors import Mirror
+from harness.network import Node, Plan, free_ports, until
+from harness.releases import Release
+from harness.scenes import named, separate
+from harness.source_scene import Reading, write
+from harness.wget import LENGTH, WAYS, HeldWget
+from tests.networks import TIMEOUT, Scene, setup
+from tests.recovery import SmallNode, start
+from tests.supporters import held
+
+
+def publish(scene: Scene) -> tuple[Node, str, bytes]:
+    [node], root = scene.network("anna"), scene.folder / "downloads"
+    content = write(root / "app.zip", LENGTH)
+    node.succeed("post", "--as", "project/", str(root))
+    return node, f"{node.url}/project/app.zip", content
+
+
+def begin(scene: Scene, link: str) -> list[HeldWget]:
+    return [scene.stack.enter_context(HeldWget(link, scene.folder, *options)) for options in WAYS]
+
+
+def restart(node: Node) -> None:
+    node.kill()
+    start(node)
+
+
+def restart_spent(node: Node) -> None:
+    """Leaves enough for answers, but not for the rest of a download."""
+    restart(node)
+    spent = sum(row["spent"] for row in node.ask("allowance")["classes"])
+    node.succeed("allowance", "--share", f"{spent // 1_000_000 + 8}MB")
+
+
+def leads_to(link: str, url: str) -> Callable[[], bool]:
+    def condition() -> bool:
+        reading = Reading(link, {"Range": "bytes=9-"}).begin()
+        reading.connection.close()
+        return reading.status == 206 and urlsplit(reading.url).netloc == urlsplit(url).netloc
+
+    return condition
+
+
+def expect_no_harm(scene: Scene, downloads: list[HeldWget], content: bytes) -> None:
+    scene.expect("plain, with a named file, and with --continue", wget.outcomes(downloads, content), ["failed", "failed", "right"])
+    scene.expect("  the first two again with --continue", [each.again(content, "--continue") for each in downloads[:2]], ["right"] * 2)
+
+
+def at_the_node(scene: Scene) -> None:
+    """A node that can send the rest does so, although it has a mirror."""
+    node, link, content = publish(scene)
+    downloads, mirror = begin(scene, link), scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads"))
+    node.succeed("mirror", "add", mirror.url, "--for", "project")
+    restart(node)
+    until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
+    scene.expect("plain, with a named file, and with --continue", wget.outcomes(downloads, content), ["right"] * 3)
+
+
+def to_a_mirror(scene: Scene) -> None:
+    node, link, content = publish(scene)
+    downloads, mirror = begin(scene, link), scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads"))
+    node.succeed("mirror", "add", mirror.url, "--for", "project")
+    until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
+    restart_spent(node)
+    until(TIMEOUT, leads_to(link, mirror.url), "the mirror sends the rest")
+    expect_no_harm(scene, downloads, content)
+
+
+def to_a_released_node(scene: Scene) -> None:
+    node, link, content = publish(scene)
+    downloads = begin(scene, link)
+    old = SmallNode(Release.V0_4.program(), Plan("ben", "DE", "10GB/month"), scene.folder, free_ports(1)[0])
+    scene.stack.callback(old.stop)
+    old.start("join", node.succeed("invite"), *old.settings)
+    until(TIMEOUT, lambda: len(node.holders("project/app.zip")) == 2, "it has a copy")
+    restart_spent(node)
+    until(TIMEOUT, leads_to(link, old.url), "it sends the rest")
+    expect_no_harm(scene, downloads, content)
+
+
+def back_from_a_supporter(scene: Scene) -> None:
+    node, _, content = publish(scene)
+    supporter = scene.add("ben", node.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: held(supporter), "the supporter has the file")
+    there = f"{supporter.url}/f/{held(supporter).pop()}/app.zip"
+    until(TIMEOUT, leads_to(there, supporter.url), "it serves the file")
+    downloads = begin(scene, there)
+    restart_spent(supporter)
+    expect_no_harm(scene, downloads, content)
+
+
+def overwritten(scene: Scene) -> None:
+    """A source's file becomes another one: of the same length, shorter than what wget has, and empty."""
+    [node], file = scene.network("anna"), scene.folder / "downloads/app.zip"
+    write(file, LENGTH)
+    link = node.succeed("source", "add", "project", str(file.parent)) + file.name
+    for length in LENGTH, 100, 0:
+        old = write(file, LENGTH)
+        downloads = begin(scene, link)
+        file.write_bytes(new := bytes(length))
+        scene.expect(f"{length:,} bytes: the three ways", wget.outcomes(downloads, old), ["failed"] * 3)
+        scene.expect("  again with --continue", downloads[2].again(old), "failed")
+        scene.expect("  from the start", downloads[1].again(new), "right")
+
+
+SCENES = separate(setup, named(at_the_node, to_a_mirror, to_a_released_node, back_from_a_supporter, overwritten), "nginx", "wget")
