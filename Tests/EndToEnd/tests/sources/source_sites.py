@@ -243,6 +243,8 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     expect("  the node breaks off", scene.get(link).outcome(film), "broken off")
     node.stop()
     expect("  the node is down: files from", senders(scene, site, files), {"site": len(files)})
+    # aria2 takes a query alone for that of the folder.
+    expect("    the redirect names the file", output("curl", "--silent", "--head", link).count("/files/film.mp4?direct"), 1)
     reading = scene.get(link + "?v=1", Range="bytes=5-9")
     expect("    a range", (reading.status, reading.outcome(film[5:10])), (206, "right"))
     expect("    a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
