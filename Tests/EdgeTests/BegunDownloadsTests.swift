@@ -6,8 +6,8 @@ import Testing
 @Suite("The version that a reader has begun") struct BegunDownloadsTests {
     private let downloads = BegunDownloads()
     private let download = BegunDownloads.Download(of: Array("files/a.zip".utf8), query: nil, by: 1)
-    private let old = FileID(Bytes32(1, 0, 0, 0))
-    private let new = FileID(Bytes32(2, 0, 0, 0))
+    private let old = BegunDownloads.Version(tag: FileID(Bytes32(1, 0, 0, 0)))
+    private let new = BegunDownloads.Version(tag: FileID(Bytes32(2, 0, 0, 0)))
 
     private func minute(_ count: Int) -> Instant { .zero + .seconds(60 * count) }
 
@@ -17,6 +17,16 @@ import Testing
         #expect(downloads.version(of: .init(of: Array("files/a.zip".utf8), query: nil, by: 2), at: minute(1)) == nil)
         #expect(downloads.version(of: .init(of: Array("files/b.zip".utf8), query: nil, by: 1), at: minute(1)) == nil)
         #expect(downloads.version(of: .init(of: Array("files/a.zip".utf8), query: "b", by: 1), at: minute(1)) == nil)
+    }
+
+    @Test func `has the same bytes under another tag only if nothing has been written`() {
+        var (before, after) = (old, new)
+        #expect(!before.hasSameBytes(as: after))
+        (before.lastWrite, after.lastWrite) = (1, 1)
+        #expect(before.hasSameBytes(as: after))
+        after.lastWrite = 2
+        #expect(!before.hasSameBytes(as: after))
+        #expect(before.hasSameBytes(as: old))
     }
 
     @Test func `is kept for an hour after the download has broken off`() {

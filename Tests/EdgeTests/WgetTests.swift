@@ -56,6 +56,18 @@ import Testing
         await world.stop()
     }
 
+    @Test func `is not taken for complete because its cut file is newer`() async throws {
+        let world = try await EdgeWorld()
+        let (client, later) = (try world.client(), "If-Modified-Since: Sat, 01 Jan 2033 00:00:00 GMT")
+        let date = try #require(try await client.exchange(world.get(nil, wget))["Last-Modified"])
+        #expect(try await client.exchange(world.get(nil, wget, later, rest)).status == 206)
+        #expect(try await client.exchange(world.get(nil, wget, later)).status == 200)
+        #expect(
+            try await client.exchange(world.get(nil, wget, "If-Modified-Since: \(date)"), hasBody: false).status == 304)
+        #expect(try await client.exchange(world.get(nil, "User-Agent: curl/8.0", later), hasBody: false).status == 304)
+        await world.stop()
+    }
+
     @Test func `fails if the range is forgotten, and goes on if it is kept`() async throws {
         let world = try await EdgeWorld()
         let (client, marked) = (try world.client(), world.path + "?rest")

@@ -15,30 +15,40 @@ final class BegunDownloads: Sendable {
         }
     }
 
+    struct Version: Equatable {
+        let tag: FileID
+        /// See `PathFile.lastWrite`.
+        var lastWrite: Int?
+
+        func hasSameBytes(as other: Version) -> Bool {
+            tag == other.tag || lastWrite != nil && lastWrite == other.lastWrite
+        }
+    }
+
     /// Several people can share an address and a program, and one of them may have the new version's beginning from elsewhere.
     private static let memory = Duration.seconds(3600)
 
-    /// The oldest entries make room. The table takes 0.3 MB.
-    private let entries = Mutex(FixedSizeTable<(version: FileID, seenAt: Instant)>(size: 4096))
+    /// The oldest entries make room. The table takes 0.4 MB.
+    private let entries = Mutex(FixedSizeTable<(version: Version, seenAt: Instant)>(size: 4096))
 
-    func begin(_ download: Download, of version: FileID, at now: Instant) {
+    func begin(_ download: Download, of version: Version, at now: Instant) {
         entries.withLock { $0.set((version, now), for: download.key, rank: now.nanoseconds) }
     }
 
     /// The hour counts from now, since the download itself may have taken longer.
-    func breakOff(_ download: Download, of version: FileID, at now: Instant) {
+    func breakOff(_ download: Download, of version: Version, at now: Instant) {
         entries.withLock {
             if $0[download.key]?.version == version { $0.set((version, now), for: download.key, rank: now.nanoseconds) }
         }
     }
 
-    func end(_ download: Download, of version: FileID) {
+    func end(_ download: Download, of version: Version) {
         entries.withLock {
             if $0[download.key]?.version == version { $0.remove(download.key) }
         }
     }
 
-    func version(of download: Download, at now: Instant) -> FileID? {
+    func version(of download: Download, at now: Instant) -> Version? {
         guard let entry = entries.withLock({ $0[download.key] }), now - entry.seenAt < Self.memory else {
             return nil
         }

@@ -26,6 +26,9 @@ extension HTTPRequestHead {
 
     private var isWgetOnTrial: Bool { queryValue("rest")?.isEmpty == true && isAgent("wget/1.") }
 
+    /// wget gives a file the server's date only once it is complete. So a later date in its `If-Modified-Since` may be that of a cut file.
+    var datesCutFilesLater: Bool { isAgent("wget") }
+
     /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
     /// has a `filename`, which version 1.73 takes for the whole path.
     func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }

@@ -46,7 +46,9 @@ extension HTTPRequestHead {
         }
         if let tags = list("if-none-match")?.map({ bytes[$0] }) {
             if tag.isAmong(tags, weakly: true) { return .notModified }
-        } else if let modified, let date = date(in: "if-modified-since"), modified <= date {
+        } else if let modified, let date = date(in: "if-modified-since"),
+            modified == date || modified < date && !datesCutFilesLater
+        {
             return .notModified
         }
         return .met

@@ -5,11 +5,11 @@ import Routing
 // Response heads are written directly into the output buffer, without dictionaries or strings.
 extension ByteBuffer {
     /// Writes the status line and the fields that every response has.
-    mutating func beginHead(_ status: HTTPStatus, date: [UInt8]) {
+    mutating func beginHead(_ status: HTTPStatus, phrase: StaticString? = nil, date: [UInt8]) {
         writeStaticString("HTTP/1.1 ")
         write(decimal: Int64(status.rawValue))
         writeStaticString(" ")
-        writeStaticString(status.phrase)
+        writeStaticString(phrase ?? status.phrase)
         writeStaticString("\r\nDate: ")
         writeBytes(date)
         writeStaticString("\r\n")

@@ -55,13 +55,9 @@ extension Connection {
             return askToRetry(
                 after: .busyPause, "This node is serving as many clients as it can.", isStranger: isPost)
         }
-        guard !answerProxyCheck(), !answerSiteQuestion() else { return }
+        guard !answerProxyCheck(), !answerSiteQuestion(), !refuseForgottenRange() else { return }
         do throws(HTTPError) {
             let target = try head.target(decodingInto: &decodedPath)
-            if head.hasForgottenRange {
-                throw HTTPError(
-                    .conflict, "The download has to move to another server; resume it with wget --continue.")
-            }
             if target == .nothing, followStableName(hasWaited: hasWaited) { return }
             if target == .nothing, let (website, segments) = websiteTarget {
                 return answer(path: segments, of: website)

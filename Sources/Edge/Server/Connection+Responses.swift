@@ -62,11 +62,12 @@ extension Connection {
     }
 
     func respond(
-        _ status: HTTPStatus, traffic: TrafficClass = .answers, isStranger: Bool = false, contentType: StaticString,
+        _ status: HTTPStatus, phrase: StaticString? = nil, traffic: TrafficClass = .answers, isStranger: Bool = false,
+        contentType: StaticString,
         body: [UInt8], fields: (inout ByteBuffer) -> Void
     ) {
         let start = outgoing.writerIndex
-        outgoing.beginHead(status, date: date.text(at: services.wallTime()))
+        outgoing.beginHead(status, phrase: phrase, date: date.text(at: services.wallTime()))
         writeRequiredField(for: status)
         fields(&outgoing)
         outgoing.write(field: "Content-Type: ", contentType)

@@ -16,6 +16,22 @@ extension Connection {
         return true
     }
 
+    /// - Returns: whether the request has been answered.
+    func refuseForgottenRange() -> Bool {
+        guard head.hasForgottenRange else { return false }
+        refuseResuming("The download has to move to another server; resume it with wget --continue")
+        return true
+    }
+
+    /// wget shows only the status line of an error.
+    private func refuseResuming(_ reason: StaticString) {
+        // An unread body must not be taken for the next request.
+        head.keepsAlive = head.keepsAlive && head.contentLength == 0
+        respond(.conflict, phrase: reason, contentType: "text/plain; charset=utf-8", body: Array("\(reason).\n".utf8)) {
+            _ in
+        }
+    }
+
     /// An existing site drops the query of a request that it hands over.
     private var mayBeOldLink: Bool {
         guard mayBeProxy, let first = try? head.segments().first else { return false }
@@ -26,12 +42,14 @@ extension Connection {
     /// - Returns: whether the request has been answered.
     func refuseOtherVersion(of request: FileRequest) -> Bool {
         guard let download = pathDownload(of: request) else { return false }
-        let (tag, now) = (request.resource.tag, services.now())
-        if head.resumesAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now), begun != tag {
-            refuse(HTTPError(.conflict, "This file has changed since your download began; download it from the start."))
+        let (version, now) = (request.version, services.now())
+        if head.resumesAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now),
+            !begun.hasSameBytes(as: version)
+        {
+            refuseResuming("The file has changed since your download began; download it from the start")
             return true
         }
-        if request.isForWholeFile { shared.begunDownloads.begin(download, of: tag, at: now) }
+        if request.isForWholeFile { shared.begunDownloads.begin(download, of: version, at: now) }
         return false
     }
 
@@ -39,9 +57,9 @@ extension Connection {
     func noteVersion(of request: FileRequest, isComplete: Bool) {
         guard let download = pathDownload(of: request) else { return }
         if !isComplete {
-            shared.begunDownloads.breakOff(download, of: request.resource.tag, at: services.now())
+            shared.begunDownloads.breakOff(download, of: request.version, at: services.now())
         } else if request.isForWholeFile {
-            shared.begunDownloads.end(download, of: request.resource.tag)
+            shared.begunDownloads.end(download, of: request.version)
         }
     }
 
@@ -53,13 +71,16 @@ extension Connection {
 }
 
 extension FileRequest {
+    fileprivate var version: BegunDownloads.Version { .init(tag: resource.tag, lastWrite: resource.path?.lastWrite) }
     fileprivate var isForWholeFile: Bool { range == .whole || isOpenEnded && bytes.lowerBound == 0 }
 }
 
 extension HTTPRequestHead {
     /// Whether the request is for a later part, and does not say of which version.
     fileprivate var resumesAnyVersion: Bool {
-        value(of: "range")?.hasPrefix("bytes=0-") == false && !has("if-range") && !has("if-match")
-            && !has("if-unmodified-since")
+        guard let range = value(of: "range"), !range.hasPrefix("bytes=0-"), !range.hasPrefix("bytes=-") else {
+            return false
+        }
+        return !has("if-range") && !has("if-match") && !has("if-unmodified-since")
     }
 }

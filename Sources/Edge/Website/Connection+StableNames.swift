@@ -7,8 +7,7 @@ extension Connection {
     /// redirects to the file's link at this node, which has all the other answers.
     func followStableName(hasWaited: Bool) -> Bool {
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
-        guard head.method == .get, head.queryOfLink == nil, head.has("user-agent"),
-            !head.isSignedByNode,
+        guard head.method == .get, head.queryOfLink == nil, head.has("user-agent"), !head.isSignedByNode,
             let named = namedFile, !PathFile.isBound(named.name), let file = services.routing.file(named.file),
             file.publisher == services.own,
             !file.id.isPrivate,

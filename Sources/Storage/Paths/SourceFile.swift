@@ -14,6 +14,8 @@ public struct SourceFile: Sendable {
     public let length: ByteCount
     /// Differs after each change.
     public let version: String
+    /// A hash that stays the same if only the file's rights, owner or links change.
+    public let lastWrite: Int
     /// When it last changed, in seconds since 1970.
     public let changed: Int64
     /// The date that `ls` shows, which a copy can keep.
@@ -28,6 +30,7 @@ public struct SourceFile: Sendable {
         (changed, device) = (Int64(facts.st_ctim.tv_sec), UInt64(facts.st_dev))
         written = Int64(facts.st_mtim.tv_sec)
         content = [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
+        lastWrite = (content + [Int(truncatingIfNeeded: facts.st_ino)]).hashValue
         version = "\(facts.st_ino) \(facts.st_size) \(facts.st_ctim.tv_sec).\(facts.st_ctim.tv_nsec)"
     }
 

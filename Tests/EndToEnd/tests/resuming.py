@@ -1,5 +1,7 @@
 """Downloads by wget break off, and meet a redirect or another version when it resumes them. It may fail, but must not spoil its file."""
 
+import os
+import time
 from collections.abc import Callable
 from urllib.parse import urlsplit
 
@@ -109,4 +111,19 @@ def overwritten(scene: Scene) -> None:
         scene.expect("  from the start", downloads[1].again(new), "right")
 
 
-SCENES = separate(setup, named(at_the_node, to_a_mirror, to_a_released_node, back_from_a_supporter, overwritten), "nginx", "wget")
+def unchanged(scene: Scene) -> None:
+    """A source's file gets other rights under its readers; and a cut file is newer than the source's."""
+    [node], file = scene.network("anna"), scene.folder / "downloads/app.zip"
+    content = write(file, LENGTH)
+    link = node.succeed("source", "add", "project", str(file.parent)) + file.name
+    downloads = begin(scene, link)
+    file.chmod(0o664)
+    scene.expect("after `chmod`: the three ways", wget.outcomes(downloads, content), ["right"] * 3)
+    for options in ("--timestamping",), ("--timestamping", "--continue"):
+        with HeldWget(link, scene.folder) as cut:
+            [saved] = cut.folder.iterdir()
+        os.utime(saved, (time.time() + 60,) * 2)
+        scene.expect(f"a cut file with {' '.join(options)}", cut.again(content, *options), "right")
+
+
+SCENES = separate(setup, named(at_the_node, to_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged), "nginx", "wget")
