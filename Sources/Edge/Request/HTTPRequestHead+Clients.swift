@@ -27,7 +27,10 @@ extension HTTPRequestHead {
     private var isWgetOnTrial: Bool { queryValue("rest")?.isEmpty == true && isAgent("wget/1.") }
 
     /// wget gives a file the server's date only once it is complete. So a later date in its `If-Modified-Since` may be that of a cut file.
-    var datesCutFilesLater: Bool { isAgent("wget") }
+    func mayHaveCutFile(modified: Int64?) -> Bool {
+        guard isAgent("wget"), let modified, let date = date(in: "if-modified-since") else { return false }
+        return date > modified
+    }
 
     /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
     /// has a `filename`, which version 1.73 takes for the whole path.

@@ -46,8 +46,8 @@ extension HTTPRequestHead {
         }
         if let tags = list("if-none-match")?.map({ bytes[$0] }) {
             if tag.isAmong(tags, weakly: true) { return .notModified }
-        } else if let modified, let date = date(in: "if-modified-since"),
-            modified == date || modified < date && !datesCutFilesLater
+        } else if let modified, let date = date(in: "if-modified-since"), modified <= date,
+            !mayHaveCutFile(modified: modified)
         {
             return .notModified
         }
@@ -105,7 +105,7 @@ extension HTTPRequestHead {
     }
 
     /// The date in the field of this name; nil if the field is missing, occurs more than once or has no valid date.
-    private func date(in field: StaticString) -> Int64? {
+    func date(in field: StaticString) -> Int64? {
         only(field).flatMap { HTTPDate.second(in: text($0)) }
     }
 }

@@ -168,7 +168,7 @@ extension Connection {
     func redirect(
         _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
     ) {
-        guard !tryRedirectOnWget() else { return }
+        guard !refuseToSendCutFileOn(request), !tryRedirectOnWget() else { return }
         if let mirrors = current.mirrors, let link = mirrors[node] {
             return redirect(request, to: link, for: mirrors.wish)
         }

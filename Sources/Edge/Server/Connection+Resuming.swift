@@ -3,6 +3,19 @@ import Primitives
 
 // Keeps a resumed download from ending with a spoilt file. See Sources/Decisions/0076-Resumed-downloads.md.
 extension Connection {
+    /// Whether a redirect to another holder could spoil the reader's file.
+    func keepsWgetHere(_ request: FileRequest) -> Bool {
+        head.mayForgetRange || head.mayHaveCutFile(modified: request.resource.modified)
+    }
+
+    /// An older node would answer 304, and wget would take its cut file for complete.
+    /// - Returns: whether the request has been answered.
+    func refuseToSendCutFileOn(_ request: FileRequest) -> Bool {
+        guard head.mayHaveCutFile(modified: request.resource.modified) else { return false }
+        refuseMove()
+        return true
+    }
+
     /// Call this before any redirect. It sends a resuming wget back to this node, which then sees whether the range survives.
     /// - Returns: whether the request has been answered.
     func tryRedirectOnWget() -> Bool {
@@ -19,8 +32,12 @@ extension Connection {
     /// - Returns: whether the request has been answered.
     func refuseForgottenRange() -> Bool {
         guard head.hasForgottenRange else { return false }
-        refuseResuming("The download has to move to another server; resume it with wget --continue")
+        refuseMove()
         return true
+    }
+
+    private func refuseMove() {
+        refuseResuming("The download has to move to another server; use wget --continue, without --timestamping")
     }
 
     /// wget shows only the status line of an error.

@@ -33,8 +33,8 @@ extension Connection {
         let failure = failed?.isSure == false && !isSecondTry ? limit(on: request) : failure
         if failure != nil { query.ownRemaining = .zero }
         if case .overQuota = failure { query.hasHadItsPart = true }
-        // This redirect leads back here, so it must not count as one to the holder.
-        if head.mayForgetRange, case let choice = services.routing.preview(query, at: now).choice,
+        // The reader will not get this redirect, so it must not count against the holder.
+        if keepsWgetHere(request), case let choice = services.routing.preview(query, at: now).choice,
             case .redirect = choice
         {
             return (ClientAction(choice, hasWaited: true), query, Redirect.Notes())
@@ -102,7 +102,7 @@ extension Connection {
         if let mirrors = current.mirrors { query.mirrors = mirrors.links.map(\.forRouter) }
         query.port = head.linkPort(at: localPort, isFromProxy: isFromProxy)
         (query.isCrawler, query.carried) = (currentReader.isCrawler, isFromProxy ? .zero : carried)
-        if !head.followsRedirects || head.mayForgetRange
+        if !head.followsRedirects || keepsWgetHere(request)
             || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes
         {
             query.staysAt = services.own.short

@@ -77,6 +77,7 @@ def to_a_mirror(scene: Scene) -> None:
 def to_a_released_node(scene: Scene) -> None:
     node, link, content = publish(scene)
     downloads = begin(scene, link)
+    dated = scene.stack.enter_context(HeldWget(link, scene.folder, "--continue", "--timestamping"))
     old = SmallNode(Release.V0_4.program(), Plan("ben", "DE", "10GB/month"), scene.folder, free_ports(1)[0])
     scene.stack.callback(old.stop)
     old.start("join", node.succeed("invite"), *old.settings)
@@ -84,6 +85,9 @@ def to_a_released_node(scene: Scene) -> None:
     restart_spent(node)
     until(TIMEOUT, leads_to(link, old.url), "it sends the rest")
     expect_no_harm(scene, downloads, content)
+    [saved] = dated.folder.iterdir()
+    os.utime(saved, (time.time() + 60,) * 2)
+    scene.expect("a cut file with --continue and --timestamping", dated.again(content), "failed")
 
 
 def back_from_a_supporter(scene: Scene) -> None:
