@@ -38,6 +38,9 @@ struct OperatorDetailsTests {
         let sentence = "There is nothing at this address.\n"
         let lines = "Contact: abuse@example.org\nLegal notice: Jane <b>Doe</b>, https://example.org/notice.\n"
         #expect(try await client.exchange(world.get("/nothing")).text == sentence + lines)
+        let resumed = try await client.exchange(world.get(world.path + "?rest", "User-Agent: Wget/1.21.3"))
+        #expect(resumed.status == 409 && resumed.text.hasSuffix(lines))
+        #expect(resumed["Access-Control-Allow-Origin"] == "*")
         #expect(try await client.exchange(world.signed("GET", "/nothing")).text == sentence)
         world.allowance.setCannotLease(true)
         #expect(try await client.exchange(world.get("/nothing")).text == sentence)

@@ -47,13 +47,15 @@ extension Connection {
 
     /// Sends one sentence as plain text. In an error response to a reader, the operator's details follow the sentence.
     func respond(
-        _ status: HTTPStatus, text: String, isStranger: Bool = false, fields: (inout ByteBuffer) -> Void = { _ in }
+        _ status: HTTPStatus, phrase: StaticString? = nil, text: String, isStranger: Bool = false,
+        fields: (inout ByteBuffer) -> Void = { _ in }
     ) {
         // While the allowance record cannot be written, few bytes are left for errors, so the details are omitted.
         let hasDetails = status.rawValue >= 400 && isFromReader && !services.allowance.cannotLease
         let text = text + "\n" + (hasDetails ? services.operatorDetails().lines : "")
         respond(
-            status, isStranger: isStranger, contentType: "text/plain; charset=utf-8", body: Array(text.utf8)
+            status, phrase: phrase, isStranger: isStranger, contentType: "text/plain; charset=utf-8",
+            body: Array(text.utf8)
         ) {
             fields(&$0)
             // Nodes send POST requests.
@@ -63,8 +65,7 @@ extension Connection {
 
     func respond(
         _ status: HTTPStatus, phrase: StaticString? = nil, traffic: TrafficClass = .answers, isStranger: Bool = false,
-        contentType: StaticString,
-        body: [UInt8], fields: (inout ByteBuffer) -> Void
+        contentType: StaticString, body: [UInt8], fields: (inout ByteBuffer) -> Void
     ) {
         let start = outgoing.writerIndex
         outgoing.beginHead(status, phrase: phrase, date: date.text(at: services.wallTime()))

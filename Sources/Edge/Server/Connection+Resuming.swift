@@ -44,9 +44,7 @@ extension Connection {
     private func refuseResuming(_ reason: StaticString) {
         // An unread body must not be taken for the next request.
         head.keepsAlive = head.keepsAlive && head.contentLength == 0
-        respond(.conflict, phrase: reason, contentType: "text/plain; charset=utf-8", body: Array("\(reason).\n".utf8)) {
-            _ in
-        }
+        respond(.conflict, phrase: reason, text: "\(reason).") { $0.write(field: "Access-Control-Allow-Origin: ", "*") }
     }
 
     /// An existing site drops the query of a request that it hands over.
