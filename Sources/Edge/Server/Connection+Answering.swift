@@ -210,7 +210,7 @@ extension Connection {
 
     /// - Parameter isResolved: see `FileRequest`.
     func answerBytes(of resource: Resource, isResolved: Bool = true) {
-        switch head.precondition(for: resource.tag(for: head), modified: resource.modified) {
+        switch head.precondition(for: resource.tag(for: head), modified: dateForConditions(on: resource)) {
         case .failed:
             return respond(.preconditionFailed, text: "The condition of the request is not met.") {
                 $0.writeEntityTag(resource.tag)

@@ -1,4 +1,5 @@
 import NIOCore
+import Overlay
 import Primitives
 
 // Keeps a resumed download from ending with a spoilt file. See Sources/Decisions/0076-Resumed-downloads.md.
@@ -6,6 +7,14 @@ extension Connection {
     /// Whether a redirect to another holder could spoil the reader's file.
     func keepsWgetHere(_ request: FileRequest) -> Bool {
         head.mayForgetRange || head.mayHaveCutFile(modified: request.resource.modified)
+    }
+
+    /// The date that the request's conditions are compared with. A mirror's date shows that wget has the whole file from there.
+    func dateForConditions(on resource: Resource) -> Int64? {
+        guard head.mayHaveCutFile(modified: resource.modified), let known = head.date(in: "if-modified-since"),
+            current.mirrors?.links.contains(where: { $0.offer.version?.modified == known }) == true
+        else { return resource.modified }
+        return known
     }
 
     /// An older node would answer 304, and wget would take its cut file for complete.

@@ -74,6 +74,26 @@ def to_a_mirror(scene: Scene) -> None:
     expect_no_harm(scene, downloads, content)
 
 
+def dated_by_a_mirror(scene: Scene) -> None:
+    """A complete file has the mirror's date, which is later than the node's, as that of a cut file is."""
+    node, link, content = publish(scene)
+    mirror, date = scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads")), int(time.time()) + 60
+    os.utime(mirror.files / "app.zip", (date, date))
+    with HeldWget(link, scene.folder) as reader:
+        [saved] = reader.folder.iterdir()
+    saved.unlink()
+    node.succeed("mirror", "add", mirror.url, "--for", "project")
+    until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
+    restart_spent(node)
+    until(TIMEOUT, leads_to(link, mirror.url), "the mirror sends the rest")
+    scene.expect("a download with --timestamping", reader.again(content, "--timestamping"), "right")
+    scene.expect("  has the mirror's date", saved.stat().st_mtime, date)
+    scene.expect("  once more", reader.again(content, "--timestamping"), "right")
+    os.truncate(saved, 1000)
+    os.utime(saved, (date + 1, date + 1))
+    scene.expect("a cut file with a later date", reader.again(content, "--timestamping"), "failed")
+
+
 def to_a_released_node(scene: Scene) -> None:
     node, link, content = publish(scene)
     downloads = begin(scene, link)
@@ -130,4 +150,6 @@ def unchanged(scene: Scene) -> None:
         scene.expect(f"a cut file with {' '.join(options)}", cut.again(content, *options), "right")
 
 
-SCENES = separate(setup, named(at_the_node, to_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged), "nginx", "wget")
+SCENES = separate(
+    setup, named(at_the_node, to_a_mirror, dated_by_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged), "nginx", "wget"
+)
