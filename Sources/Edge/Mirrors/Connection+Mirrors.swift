@@ -125,6 +125,9 @@ extension Connection {
         if head.isSyncing(resource.link), version.modified != resource.modified, isAffordable {
             return false
         }
+        // A file that keeps a future date would hide the next version.
+        let isAhead = version.modified ?? .min > services.wallTime().milliseconds / 1000
+        if isAhead, head.keepsDates || head.mayKeepDates && isAffordable { return false }
         // If the mirror's date were earlier, it would tell the reader to keep an outdated file.
         if let known = head.value(of: "if-modified-since").flatMap(HTTPDate.second), version.modified ?? .max < known {
             return false

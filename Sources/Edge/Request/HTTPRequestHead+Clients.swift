@@ -32,6 +32,12 @@ extension HTTPRequestHead {
         return date > modified
     }
 
+    /// wget gives a saved file the server's date.
+    var keepsDates: Bool { isAgent("wget") }
+
+    /// curl does so with `--remote-time`.
+    var mayKeepDates: Bool { isAgent("curl/") }
+
     /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
     /// has a `filename`, which version 1.73 takes for the whole path.
     func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }

@@ -122,6 +122,7 @@ extension Connection {
                 "The nodes that could still send this file have no certificate for https; tell its publisher, or try again in \(Self.text(pause))."
             )
         } else if current.mirrors?.exist == true {
+            guard !refuseToSendCutFileOn(request) else { return }
             let pause = min(.seconds(300), untilPeriodEnds)
             askToRetry(
                 after: pause,

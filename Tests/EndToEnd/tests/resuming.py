@@ -77,8 +77,9 @@ def to_a_mirror(scene: Scene) -> None:
 def dated_by_a_mirror(scene: Scene) -> None:
     """A complete file has the mirror's date, which is later than the node's, as that of a cut file is."""
     node, link, content = publish(scene)
-    mirror, date = scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads")), int(time.time()) + 60
+    mirror, date = scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads")), int(time.time()) + 2
     os.utime(mirror.files / "app.zip", (date, date))
+    until(TIMEOUT, lambda: time.time() > date, "that date has passed")
     with HeldWget(link, scene.folder) as reader:
         [saved] = reader.folder.iterdir()
     saved.unlink()
@@ -92,6 +93,18 @@ def dated_by_a_mirror(scene: Scene) -> None:
     os.truncate(saved, 1000)
     os.utime(saved, (date + 1, date + 1))
     scene.expect("a cut file with a later date", reader.again(content, "--timestamping"), "failed")
+    scene.expect("  is told what to do", "use wget --continue" in reader.log.read_text(), True)
+
+
+def ahead_at_a_mirror(scene: Scene) -> None:
+    """Programs that keep a file's date must not get one from the future, which would hide the next version from them."""
+    node, link, _ = publish(scene)
+    mirror = scene.stack.enter_context(Mirror(scene.folder / "mirror", scene.folder / "downloads"))
+    os.utime(mirror.files / "app.zip", (time.time() + 86_400,) * 2)
+    node.succeed("mirror", "add", mirror.url, "--for", "project")
+    until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
+    for program, is_sent_on in ("Wget/1.21", False), ("curl/7.88", False), ("AntennaPod/3.4", True):
+        scene.expect(f"{program} is sent to the mirror", Reading(link, {"User-Agent": program}).finish().url.startswith(mirror.url), is_sent_on)
 
 
 def to_a_released_node(scene: Scene) -> None:
@@ -151,5 +164,8 @@ def unchanged(scene: Scene) -> None:
 
 
 SCENES = separate(
-    setup, named(at_the_node, to_a_mirror, dated_by_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged), "nginx", "wget"
+    setup,
+    named(at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged),
+    "nginx",
+    "wget",
 )
