@@ -66,14 +66,26 @@ extension Connection {
     /// - Returns: whether the request has been answered.
     func refuseOtherVersion(of request: FileRequest) -> Bool {
         guard let download = pathDownload(of: request) else { return false }
-        let (version, now) = (request.version, services.now())
+        return refuseOtherVersion(than: request.version, in: download, isWhole: request.isForWholeFile)
+    }
+
+    /// The same for the file that a stable name leads to.
+    func refuseOtherVersion(atStableNameOf file: FileID) -> Bool {
+        let isWhole = head.value(of: "range").map { $0 == "bytes=0-" } ?? true
+        return refuseOtherVersion(than: .init(tag: file), in: currentDownload, isWhole: isWhole)
+    }
+
+    private func refuseOtherVersion(
+        than version: BegunDownloads.Version, in download: BegunDownloads.Download, isWhole: Bool
+    ) -> Bool {
+        let now = services.now()
         if head.resumesAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now),
             !begun.hasSameBytes(as: version)
         {
             refuseResuming("The file has changed since your download began; download it from the start")
             return true
         }
-        if request.isForWholeFile { shared.begunDownloads.begin(download, of: version, at: now) }
+        if isWhole { shared.begunDownloads.begin(download, of: version, at: now) }
         return false
     }
 
@@ -89,8 +101,11 @@ extension Connection {
 
     /// Nil for a link with an ID, whose bytes never change.
     private func pathDownload(of request: FileRequest) -> BegunDownloads.Download? {
-        guard request.link.isAtPath, request.signer == nil, head.method == .get else { return nil }
-        return BegunDownloads.Download(of: decodedPath, query: head.queryOfLink, by: currentReader.identity)
+        request.link.isAtPath && request.signer == nil && head.method == .get ? currentDownload : nil
+    }
+
+    private var currentDownload: BegunDownloads.Download {
+        BegunDownloads.Download(of: decodedPath, query: head.queryOfLink, by: currentReader.identity)
     }
 }
 

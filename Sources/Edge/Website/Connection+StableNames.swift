@@ -3,20 +3,21 @@ import Primitives
 import Routing
 
 extension Connection {
-    /// Sends a reader from a stable name straight to another holder. Returns false in all other cases: the website then
-    /// redirects to the file's link at this node, which has all the other answers.
+    /// Sends a reader from a stable name straight to another holder, or refuses to resume an earlier file of that name. Returns false in
+    /// all other cases: the website then redirects to the file's link at this node, which has all the other answers.
     func followStableName(hasWaited: Bool) -> Bool {
+        guard head.method == .get, !head.isSignedByNode, let named = namedFile, !PathFile.isBound(named.name),
+            let file = services.routing.file(named.file), file.publisher == services.own, !file.id.isPrivate
+        else { return false }
+        noteProxy()
+        guard !refuseOtherVersion(atStableNameOf: file.id) else { return true }
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
-        guard head.method == .get, head.queryOfLink == nil, head.has("user-agent"), !head.isSignedByNode,
-            let named = namedFile, !PathFile.isBound(named.name), let file = services.routing.file(named.file),
-            file.publisher == services.own,
-            !file.id.isPrivate,
-            !head.has("if-none-match"), !head.has("if-modified-since")
+        guard head.queryOfLink == nil, head.has("user-agent"), !head.has("if-none-match"),
+            !head.has("if-modified-since")
         else { return false }
         let link = RequestedLink(file.id, name: Array(named.name.utf8), from: .stableName(named))
         let resource = Resource(file, at: link, head, shared)
         guard resource.budgetRenewal(shared) == nil, !mayHaveMirrors(resource) else { return false }
-        noteProxy()
         guard !refuseIfBlocked(by: file.publisher) else { return true }
         guard !tryRedirectOnWget() else { return true }
         let request = FileRequest(head, for: resource, from: client, isResolved: hasWaited)

@@ -148,6 +148,24 @@ def overwritten(scene: Scene) -> None:
         scene.expect("  from the start", downloads[1].again(new), "right")
 
 
+def replaced(scene: Scene) -> None:
+    """A stable name gets another file between two runs of `wget --continue`."""
+    [node], file = scene.network("anna"), scene.folder / "app.zip"
+    old, link = write(file, LENGTH), f"{node.url}/project/latest.zip"
+    node.succeed("post", "--as", "project/latest.zip", str(file))
+    with HeldWget(link, scene.folder, "--continue") as early, HeldWget(link, scene.folder, "--continue") as late:
+        pass
+    scene.expect("before the change", early.again(old), "right")
+    file.write_bytes(new := bytes(LENGTH))
+    node.succeed("post", "--as", "project/latest.zip", str(file))
+    scene.expect("after it", late.again(old), "failed")
+    [saved] = late.folder.iterdir()
+    saved.unlink()
+    scene.expect("  from the start", late.again(new), "right")
+    os.truncate(saved, 1000)
+    scene.expect("  and resumed", late.again(new), "right")
+
+
 def unchanged(scene: Scene) -> None:
     """A source's file gets other rights under its readers; and a cut file is newer than the source's."""
     [node], file = scene.network("anna"), scene.folder / "downloads/app.zip"
@@ -165,7 +183,7 @@ def unchanged(scene: Scene) -> None:
 
 SCENES = separate(
     setup,
-    named(at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, unchanged),
+    named(at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, replaced, unchanged),
     "nginx",
     "wget",
 )
