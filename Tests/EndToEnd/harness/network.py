@@ -167,8 +167,8 @@ class Node:
             # Until a starting node has installed its handler, the signal ends it.
             self.end(signal.SIGTERM, 0, *([] if self.answered is self.process else [-signal.SIGTERM]))
 
-    def end(self, number: signal.Signals, *statuses: int) -> None:
-        """Fails if the node hangs or crashes, or has crashed before."""
+    def end(self, number: signal.Signals, *statuses: int) -> int:
+        """Returns the exit status. Fails if the node hangs or crashes, or has crashed before."""
         process = self.process
         process.send_signal(number)
         try:
@@ -181,6 +181,7 @@ class Node:
             self.process = None
         if status not in statuses:
             raise Broken(f"{self.name} has the exit status {status} after {number.name}: {self.last_words()}")
+        return status
 
     def last_words(self) -> str:
         return self.log.read_text(errors="replace")[-3000:] if self.log.is_file() else ""

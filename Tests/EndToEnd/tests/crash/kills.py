@@ -1,6 +1,7 @@
 """Nodes are killed while they are at something: how far they had come, and what came of it."""
 
 import http.client
+import signal
 import socket
 import threading
 import time
@@ -353,11 +354,20 @@ def start(arena: Arena) -> Kill:
     return kill
 
 
+def killed_during_init(arena: Arena) -> RoadNode:
+    """`init` ends by itself. If it does so before the kill, another guest is killed at an earlier moment."""
+    delay = 0.3
+    while True:
+        guest = arena.guest()
+        guest.start("init", *guest.settings)
+        delay = arena.chance.uniform(0, delay)
+        wait(delay)
+        if guest.end(signal.SIGKILL, -signal.SIGKILL, 0) != 0:
+            return guest
+
+
 def init(arena: Arena) -> Kill:
-    guest = arena.guest()
-    guest.start("init", *guest.settings)
-    wait(arena.chance.uniform(0, 0.3))
-    guest.kill()
+    guest = killed_during_init(arena)
     left = Remains(guest.data)
     if not left.has_identity:
         kill = Kill("init: settings only" if left.has_settings else "init: nothing made yet")
