@@ -15,6 +15,11 @@ TIMEOUT = 90
 WAYS = (), ("--output-document", "saved"), ("--continue",)
 
 
+def length_behind_proxy() -> int:
+    """A proxy reads at full speed, so the kernel may let its receive buffer grow to the limit."""
+    return LENGTH + int(Path("/proc/sys/net/ipv4/tcp_rmem").read_text().split()[-1])
+
+
 class HeldWget(AbstractContextManager["HeldWget"]):
     """Stops once it has saved the first bytes."""
 

@@ -187,7 +187,7 @@ def spent(kind: type[Site], scene: Scene) -> None:
 def resuming(kind: type[Site], scene: Scene) -> None:
     """The node dies under wget, which then meets the site's redirect."""
     root, expect = scene.folder.folder("resuming"), scene.figures.expect
-    content = write(root / "files/film.mp4", wget.LENGTH)
+    content = write(root / "files/film.mp4", wget.length_behind_proxy())
     for folder in root.parent, root, root / "files":
         folder.chmod(0o755)
     with scene.new_network("dying", [Plan("dying", "DE")]) as network, ExitStack() as stack:
