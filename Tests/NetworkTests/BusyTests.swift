@@ -5,27 +5,15 @@ import Testing
 
 extension NetworkTests {
     @Suite("A busy holder", .tags(.timingSensitive)) struct Busy {
-        /// Pulses are so rare that a node seldom learns of a death from them during the test.
+        /// The longest interval: the first pulse goes out at a random moment of it, and must not be what finds the holder dead.
         private static let plans = [("durban", "ZA"), ("boston", "US"), ("berlin", "DE")].map { name, country in
-            NodePlan(name: name, country: country, flags: ["--pulse", "120s"])
+            NodePlan(name: name, country: country, flags: ["--pulse", "600s"])
         }
 
         @Test
         func `that dies is passed over by who sends clients to it, until it answers again`()
             async throws
         {
-            // The first pulse goes out at a random moment. If it finds the holder dead, the attempt shows nothing.
-            var reason: String?
-            for _ in 1...3 {
-                reason = try await reasonForPassingOverDeadHolder()
-                if reason != "does not answer" { break }
-            }
-            #expect(reason == "does not answer now, and is asked again until it does")
-        }
-
-        /// Kills a busy holder in a new network, and checks that clients avoid it until it is started again.
-        private func reasonForPassingOverDeadHolder() async throws -> String? {
-            var reason: String?
             try await TestNetwork.with(Self.plans) { network in
                 // Too short for samples, so that busy processors cannot make a holder look slow.
                 let file = try network.makeFile("film.bin", .kibibytes(250))
@@ -62,7 +50,8 @@ extension NetworkTests {
                 reportTiming("last redirect to a busy holder that died", lastSent - died)
                 #expect(try await crowd().allSatisfy { !$0.location.hasPrefix(victim.url) })
                 let decision: View.Decision = try await network.founder.ask(["why", link, "--from", "\(address)"])
-                reason = decision.exclusions.first { $0.node.id == identity }?.reason
+                let reason = decision.exclusions.first { $0.node.id == identity }?.reason
+                #expect(reason == "does not answer now, and is asked again until it does")
 
                 try victim.start()
                 try await victim.isUp()
@@ -70,7 +59,6 @@ extension NetworkTests {
                     try await why().choice == "redirect to \(identity)"
                 }
             }
-            return reason
         }
     }
 }
