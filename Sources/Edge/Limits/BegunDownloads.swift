@@ -48,6 +48,10 @@ final class BegunDownloads: Sendable {
         }
     }
 
+    func forget(_ download: Download) {
+        entries.withLock { $0.remove(download.key) }
+    }
+
     func version(of download: Download, at now: Instant) -> Version? {
         guard let entry = entries.withLock({ $0[download.key] }), now - entry.seenAt < Self.memory else {
             return nil

@@ -170,6 +170,7 @@ extension Connection {
         _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
     ) {
         guard !refuseToSendCutFileOn(request), !tryRedirectOnWget() else { return }
+        loseSight(of: request)
         if let mirrors = current.mirrors, let link = mirrors[node] {
             return redirect(request, to: link, for: mirrors.wish)
         }

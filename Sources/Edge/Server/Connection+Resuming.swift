@@ -85,8 +85,20 @@ extension Connection {
             refuseResuming("The file has changed since your download began; download it from the start")
             return true
         }
-        if isWhole { shared.begunDownloads.begin(download, of: version, at: now) }
+        if isWhole, head.asksForRangesOnlyToResume { shared.begunDownloads.begin(download, of: version, at: now) }
         return false
+    }
+
+    /// Call this when a response with bytes of a file begins.
+    func noteBeginning(of request: FileRequest) {
+        guard request.isForWholeFile, let download = pathDownload(of: request) else { return }
+        shared.begunDownloads.begin(download, of: request.version, at: services.now())
+    }
+
+    /// Call this before a redirect. The download may end elsewhere, and the reader's next range then belongs to none.
+    func loseSight(of request: FileRequest) {
+        guard !head.asksForRangesOnlyToResume, let download = pathDownload(of: request) else { return }
+        shared.begunDownloads.forget(download)
     }
 
     /// Call this when a response with bytes of a file has ended.
@@ -94,7 +106,7 @@ extension Connection {
         guard let download = pathDownload(of: request) else { return }
         if !isComplete {
             shared.begunDownloads.breakOff(download, of: request.version, at: services.now())
-        } else if request.isForWholeFile {
+        } else if request.isForWholeFile || request.isOpenEnded {
             shared.begunDownloads.end(download, of: request.version)
         }
     }

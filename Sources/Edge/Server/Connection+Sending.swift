@@ -78,6 +78,7 @@ extension Connection {
             throw .unaffordable
         }
         flush()
+        noteBeginning(of: request)
         let response = FileResponseSender(
             to: request, on: self, status, head: bytes, file: file,
             remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,

@@ -34,8 +34,12 @@ def restart(node: Node) -> None:
 
 
 def restart_spent(node: Node) -> None:
-    """Leaves enough for answers, but not for the rest of a download."""
     restart(node)
+    spend(node)
+
+
+def spend(node: Node) -> None:
+    """Leaves enough for answers, but not for the rest of a download."""
     spent = sum(row["spent"] for row in node.ask("allowance")["classes"])
     node.succeed("allowance", "--share", f"{spent // 1_000_000 + 8}MB")
 
@@ -166,6 +170,39 @@ def replaced(scene: Scene) -> None:
     scene.expect("  and resumed", late.again(new), "right")
 
 
+def read_in_parts(scene: Scene) -> None:
+    """Readers who have had all of one version ask for a part of the next, without `If-Range`. That resumes nothing."""
+    node, link, _ = publish(scene)
+    file, name = scene.folder / "downloads/app.zip", f"{node.url}/project/latest.zip"
+    node.succeed("post", "--as", "project/latest.zip", str(file))
+
+    def read(reader: str, part: str = "", url: str = link) -> Reading:
+        return Reading(url, {"User-Agent": f"curl/7.88 {reader}"} | ({"Range": f"bytes={part}"} if part else {}))
+
+    for reader in "cut", "resumed here", "resumed elsewhere":
+        read(reader).begin(1000).connection.close()
+    first = [read("here"), read("resumed here", "1000-"), read("by name", url=name)]
+    scene.expect("downloads at the node", [each.finish().is_complete for each in first], [True] * 3)
+    mirror = scene.stack.enter_context(Mirror(scene.folder / "mirror", file.parent))
+    node.succeed("mirror", "add", mirror.url, "--for", "project")
+    until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
+    share = node.ask("allowance")["share"]
+    spend(node)
+    until(TIMEOUT, leads_to(link, mirror.url), "the mirror sends the rest")
+    second = [read("elsewhere").finish(), read("resumed elsewhere", "1000-").finish()]
+    scene.expect("downloads at a mirror", [each.is_complete and each.url.startswith(mirror.url) for each in second], [True] * 2)
+
+    node.succeed("allowance", "--share", str(share))
+    node.succeed("mirror", "remove", mirror.url)
+    new = write(file, LENGTH)
+    node.succeed("post", "--as", "project/", str(file.parent))
+    node.succeed("post", "--as", "project/latest.zip", str(file))
+    for reader in "here", "resumed here", "by name", "elsewhere", "resumed elsewhere":
+        part = read(reader, "10000-", name if reader == "by name" else link).finish()
+        scene.expect(f"a part of the next version: {reader}", part.outcome(new[10_000:]), "right")
+    scene.expect("but after a download that was cut", read("cut", "1000-").finish().status, 409)
+
+
 def unchanged(scene: Scene) -> None:
     """A source's file gets other rights under its readers; and a cut file is newer than the source's."""
     [node], file = scene.network("anna"), scene.folder / "downloads/app.zip"
@@ -183,7 +220,10 @@ def unchanged(scene: Scene) -> None:
 
 SCENES = separate(
     setup,
-    named(at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter, overwritten, replaced, unchanged),
+    named(
+        at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter,
+        overwritten, replaced, read_in_parts, unchanged,
+    ),
     "nginx",
     "wget",
-)
+)  # fmt: skip
