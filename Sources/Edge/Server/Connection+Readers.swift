@@ -247,7 +247,7 @@ extension Unavailability {
         switch self {
         case .exhausted: "Every node that has this file has used up its allowance"
         case .redirectedEnough: "The nodes that you were sent to cannot send this file; open the original link again"
-        case .filling: "No node that is running has all of this file"
+        case .filling: "No node that could send this file now has all of it"
         case .unproven: "The nodes that have this file have not proven their addresses yet"
         case .passedOver: "The nodes that have this file do not answer now"
         case .withoutHTTPS: "No node that has this file, and can send it now, can be reached over https"
