@@ -6,8 +6,8 @@ import Testing
 @Suite("The version that a reader has begun") struct BegunDownloadsTests {
     private let downloads = BegunDownloads()
     private let download = BegunDownloads.Download(of: Array("files/a.zip".utf8), query: nil, by: 1)
-    private let old = BegunDownloads.Version(tag: FileID(Bytes32(1, 0, 0, 0)))
-    private let new = BegunDownloads.Version(tag: FileID(Bytes32(2, 0, 0, 0)))
+    private let old = BegunDownloads.Version(tag: FileID(Bytes32(1, 0, 0, 0)), length: .kibibytes(1))
+    private let new = BegunDownloads.Version(tag: FileID(Bytes32(2, 0, 0, 0)), length: .kibibytes(1))
 
     private func minute(_ count: Int) -> Instant { .zero + .seconds(60 * count) }
 

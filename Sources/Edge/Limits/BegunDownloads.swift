@@ -1,7 +1,7 @@
 import Primitives
 import Synchronization
 
-/// Remembers which version of a path each reader has begun to download, until it has all of it.
+/// Remembers which version of a path each reader has begun to download.
 final class BegunDownloads: Sendable {
     struct Download {
         fileprivate let key: UInt64
@@ -17,6 +17,7 @@ final class BegunDownloads: Sendable {
 
     struct Version: Equatable {
         let tag: FileID
+        let length: ByteCount
         /// See `PathFile.lastWrite`.
         var lastWrite: Int?
 

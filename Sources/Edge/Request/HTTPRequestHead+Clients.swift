@@ -32,8 +32,8 @@ extension HTTPRequestHead {
         return date > modified
     }
 
-    /// Other programs also read parts of a file of which they have nothing.
-    var asksForRangesOnlyToResume: Bool { isAgent("wget") }
+    /// Other programs often read parts of a file of which they have nothing.
+    var asksForRangesToResume: Bool { isAgent("wget") }
 
     /// wget gives a saved file the server's date.
     var keepsDates: Bool { isAgent("wget") }

@@ -1,6 +1,7 @@
 import NIOCore
 import Overlay
 import Primitives
+import Routing
 
 // Keeps a resumed download from ending with a spoilt file. See Sources/Decisions/0076-Resumed-downloads.md.
 extension Connection {
@@ -69,23 +70,28 @@ extension Connection {
         return refuseOtherVersion(than: request.version, in: download, isWhole: request.isForWholeFile)
     }
 
-    /// The same for the file that a stable name leads to.
-    func refuseOtherVersion(atStableNameOf file: FileID) -> Bool {
+    /// The same for the file that a stable name leads to. Each such request is redirected.
+    func refuseOtherVersion(atStableNameOf file: RoutingFile) -> Bool {
+        guard head.isRememberedUnseen else {
+            shared.begunDownloads.forget(currentDownload)
+            return false
+        }
         let isWhole = head.value(of: "range").map { $0 == "bytes=0-" } ?? true
-        return refuseOtherVersion(than: .init(tag: file), in: currentDownload, isWhole: isWhole)
+        return refuseOtherVersion(than: .init(tag: file.id, length: file.length), in: currentDownload, isWhole: isWhole)
     }
 
     private func refuseOtherVersion(
         than version: BegunDownloads.Version, in download: BegunDownloads.Download, isWhole: Bool
     ) -> Bool {
         let now = services.now()
-        if head.resumesAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now),
-            !begun.hasSameBytes(as: version)
+        // A reader who has all of the earlier version may be following a file that grows.
+        if let start = head.startInAnyVersion, let begun = shared.begunDownloads.version(of: download, at: now),
+            start < begun.length.bytes, !begun.hasSameBytes(as: version)
         {
             refuseResuming("The file has changed since your download began; download it from the start")
             return true
         }
-        if isWhole, head.asksForRangesOnlyToResume { shared.begunDownloads.begin(download, of: version, at: now) }
+        if isWhole, head.isRememberedUnseen { shared.begunDownloads.begin(download, of: version, at: now) }
         return false
     }
 
@@ -97,8 +103,7 @@ extension Connection {
 
     /// Call this before a redirect. The download may end elsewhere, and the reader's next range then belongs to none.
     func loseSight(of request: FileRequest) {
-        guard !head.asksForRangesOnlyToResume, let download = pathDownload(of: request) else { return }
-        shared.begunDownloads.forget(download)
+        if request.link.isAtPath, !head.isRememberedUnseen { shared.begunDownloads.forget(currentDownload) }
     }
 
     /// Call this when a response with bytes of a file has ended.
@@ -106,7 +111,7 @@ extension Connection {
         guard let download = pathDownload(of: request) else { return }
         if !isComplete {
             shared.begunDownloads.breakOff(download, of: request.version, at: services.now())
-        } else if request.isForWholeFile || request.isOpenEnded {
+        } else if request.reachesEnd, !head.isRememberedUnseen {
             shared.begunDownloads.end(download, of: request.version)
         }
     }
@@ -122,16 +127,24 @@ extension Connection {
 }
 
 extension FileRequest {
-    fileprivate var version: BegunDownloads.Version { .init(tag: resource.tag, lastWrite: resource.path?.lastWrite) }
+    fileprivate var version: BegunDownloads.Version {
+        .init(tag: resource.tag, length: file.length, lastWrite: resource.path?.lastWrite)
+    }
+
     fileprivate var isForWholeFile: Bool { range == .whole || isOpenEnded && bytes.lowerBound == 0 }
+    fileprivate var reachesEnd: Bool { isForWholeFile || bytes.upperBound == file.length.bytes }
 }
 
 extension HTTPRequestHead {
-    /// Whether the request is for a later part, and does not say of which version.
-    fileprivate var resumesAnyVersion: Bool {
-        guard let range = value(of: "range"), !range.hasPrefix("bytes=0-"), !range.hasPrefix("bytes=-") else {
-            return false
-        }
-        return !has("if-range") && !has("if-match") && !has("if-unmodified-since")
+    /// Whether the download counts as unfinished although this node does not see it break off: that may happen at another holder,
+    /// or behind a proxy. After `HEAD`, wget takes its file from wherever it was sent, without asking here again.
+    fileprivate var isRememberedUnseen: Bool { method == .get && asksForRangesToResume }
+
+    /// The first byte that is wanted, if the request is for a later part and does not say of which version.
+    fileprivate var startInAnyVersion: Int64? {
+        guard let range = value(of: "range"), range.hasPrefix("bytes="),
+            let start = Int64(range.dropFirst("bytes=".count).prefix { $0 != "-" }), start > 0
+        else { return nil }
+        return has("if-range") || has("if-match") || has("if-unmodified-since") ? nil : start
     }
 }

@@ -6,13 +6,14 @@ extension Connection {
     /// Sends a reader from a stable name straight to another holder, or refuses to resume an earlier file of that name. Returns false in
     /// all other cases: the website then redirects to the file's link at this node, which has all the other answers.
     func followStableName(hasWaited: Bool) -> Bool {
-        guard head.method == .get, !head.isSignedByNode, let named = namedFile, !PathFile.isBound(named.name),
-            let file = services.routing.file(named.file), file.publisher == services.own, !file.id.isPrivate
+        guard head.method == .get || head.method == .head, !head.isSignedByNode, let named = namedFile,
+            !PathFile.isBound(named.name), let file = services.routing.file(named.file), file.publisher == services.own,
+            !file.id.isPrivate
         else { return false }
         noteProxy()
-        guard !refuseOtherVersion(atStableNameOf: file.id) else { return true }
+        guard !refuseOtherVersion(atStableNameOf: file) else { return true }
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
-        guard head.queryOfLink == nil, head.has("user-agent"), !head.has("if-none-match"),
+        guard head.method == .get, head.queryOfLink == nil, head.has("user-agent"), !head.has("if-none-match"),
             !head.has("if-modified-since")
         else { return false }
         let link = RequestedLink(file.id, name: Array(named.name.utf8), from: .stableName(named))

@@ -179,10 +179,10 @@ def read_in_parts(scene: Scene) -> None:
     def read(reader: str, part: str = "", url: str = link) -> Reading:
         return Reading(url, {"User-Agent": f"curl/7.88 {reader}"} | ({"Range": f"bytes={part}"} if part else {}))
 
-    for reader in "cut", "resumed here", "resumed elsewhere":
+    for reader in "cut", "resumed here", "resumed to the last byte", "resumed elsewhere":
         read(reader).begin(1000).connection.close()
-    first = [read("here"), read("resumed here", "1000-"), read("by name", url=name)]
-    scene.expect("downloads at the node", [each.finish().is_complete for each in first], [True] * 3)
+    first = [read("here"), read("resumed here", "1000-"), read("resumed to the last byte", f"1000-{LENGTH - 1}"), read("by name", url=name)]
+    scene.expect("downloads at the node", [each.finish().is_complete for each in first], [True] * 4)
     mirror = scene.stack.enter_context(Mirror(scene.folder / "mirror", file.parent))
     node.succeed("mirror", "add", mirror.url, "--for", "project")
     until(TIMEOUT, lambda: Reading(link).finish().url.startswith(mirror.url), "the mirror takes readers")
@@ -197,10 +197,42 @@ def read_in_parts(scene: Scene) -> None:
     new = write(file, LENGTH)
     node.succeed("post", "--as", "project/", str(file.parent))
     node.succeed("post", "--as", "project/latest.zip", str(file))
-    for reader in "here", "resumed here", "by name", "elsewhere", "resumed elsewhere":
+    for reader in "here", "resumed here", "resumed to the last byte", "by name", "elsewhere", "resumed elsewhere":
         part = read(reader, "10000-", name if reader == "by name" else link).finish()
         scene.expect(f"a part of the next version: {reader}", part.outcome(new[10_000:]), "right")
     scene.expect("but after a download that was cut", read("cut", "1000-").finish().status, 409)
+
+
+def followed(scene: Scene) -> None:
+    """wget has all of one version, and goes on with the next."""
+    [node], file = scene.network("anna"), scene.folder / "log.zip"
+    old, link = write(file, LENGTH), f"{node.url}/project/log.zip"
+    node.succeed("post", "--as", "project/log.zip", str(file))
+    with HeldWget(link, scene.folder, "--continue") as whole, HeldWget(link, scene.folder, "--continue") as cut:
+        pass
+    scene.expect("the first version", whole.again(old), "right")
+    file.write_bytes(longer := old + b"more")
+    node.succeed("post", "--as", "project/log.zip", str(file))
+    scene.expect("what has been appended", whole.again(longer), "right")
+    [saved] = cut.folder.iterdir()
+    saved.unlink()
+    scene.expect("from the start, with a HEAD request first", cut.again(longer, "--content-disposition"), "right")
+    os.truncate(saved, 1000)
+    scene.expect("  and resumed", cut.again(longer), "right")
+
+
+def cut_unseen(scene: Scene) -> None:
+    """The node has sent all of a file, but its end has stayed in a proxy or a socket."""
+    [node], file = scene.network("anna"), scene.folder / "downloads/app.zip"
+    old = write(file, LENGTH)
+    link = node.succeed("source", "add", "project", str(file.parent)) + file.name
+    with HeldWget(link, scene.folder) as reader:
+        [saved] = reader.folder.iterdir()
+    saved.unlink()
+    scene.expect("the download", reader.again(old), "right")
+    os.truncate(saved, 1000)
+    file.write_bytes(bytes(LENGTH))
+    scene.expect("  resumed after a change", reader.again(old, "--continue"), "failed")
 
 
 def unchanged(scene: Scene) -> None:
@@ -222,7 +254,7 @@ SCENES = separate(
     setup,
     named(
         at_the_node, to_a_mirror, dated_by_a_mirror, ahead_at_a_mirror, to_a_released_node, back_from_a_supporter,
-        overwritten, replaced, read_in_parts, unchanged,
+        overwritten, replaced, read_in_parts, followed, cut_unseen, unchanged,
     ),
     "nginx",
     "wget",
