@@ -24,6 +24,13 @@ def publish(scene: Scene) -> tuple[Node, str, bytes]:
     return node, f"{node.url}/project/app.zip", content
 
 
+def post_latest(node: Node, scene: Scene, content: bytes) -> str:
+    """Returns the link of the stable name."""
+    (file := scene.folder / "latest.zip").write_bytes(content)
+    node.succeed("post", "--as", "project/latest.zip", str(file))
+    return f"{node.url}/project/latest.zip"
+
+
 def begin(scene: Scene, link: str) -> list[HeldWget]:
     return [scene.stack.enter_context(HeldWget(link, scene.folder, *options)) for options in WAYS]
 
@@ -154,14 +161,12 @@ def overwritten(scene: Scene) -> None:
 
 def replaced(scene: Scene) -> None:
     """A stable name gets another file between two runs of `wget --continue`."""
-    [node], file = scene.network("anna"), scene.folder / "app.zip"
-    old, link = write(file, LENGTH), f"{node.url}/project/latest.zip"
-    node.succeed("post", "--as", "project/latest.zip", str(file))
+    [node] = scene.network("anna")
+    link = post_latest(node, scene, old := os.urandom(LENGTH))
     with HeldWget(link, scene.folder, "--continue") as early, HeldWget(link, scene.folder, "--continue") as late:
         pass
     scene.expect("before the change", early.again(old), "right")
-    file.write_bytes(new := bytes(LENGTH))
-    node.succeed("post", "--as", "project/latest.zip", str(file))
+    post_latest(node, scene, new := bytes(LENGTH))
     scene.expect("after it", late.again(old), "failed")
     [saved] = late.folder.iterdir()
     saved.unlink()
@@ -172,9 +177,8 @@ def replaced(scene: Scene) -> None:
 
 def read_in_parts(scene: Scene) -> None:
     """Readers who have had all of one version ask for a part of the next, without `If-Range`. That resumes nothing."""
-    node, link, _ = publish(scene)
-    file, name = scene.folder / "downloads/app.zip", f"{node.url}/project/latest.zip"
-    node.succeed("post", "--as", "project/latest.zip", str(file))
+    node, link, old = publish(scene)
+    file, name = scene.folder / "downloads/app.zip", post_latest(node, scene, old)
 
     def read(reader: str, part: str = "", url: str = link) -> Reading:
         return Reading(url, {"User-Agent": f"curl/7.88 {reader}"} | ({"Range": f"bytes={part}"} if part else {}))
@@ -196,7 +200,7 @@ def read_in_parts(scene: Scene) -> None:
     node.succeed("mirror", "remove", mirror.url)
     new = write(file, LENGTH)
     node.succeed("post", "--as", "project/", str(file.parent))
-    node.succeed("post", "--as", "project/latest.zip", str(file))
+    post_latest(node, scene, new)
     for reader in "here", "resumed here", "resumed to the last byte", "by name", "elsewhere", "resumed elsewhere":
         part = read(reader, "10000-", name if reader == "by name" else link).finish()
         scene.expect(f"a part of the next version: {reader}", part.outcome(new[10_000:]), "right")
@@ -205,14 +209,12 @@ def read_in_parts(scene: Scene) -> None:
 
 def followed(scene: Scene) -> None:
     """wget has all of one version, and goes on with the next."""
-    [node], file = scene.network("anna"), scene.folder / "log.zip"
-    old, link = write(file, LENGTH), f"{node.url}/project/log.zip"
-    node.succeed("post", "--as", "project/log.zip", str(file))
+    [node] = scene.network("anna")
+    link = post_latest(node, scene, old := os.urandom(LENGTH))
     with HeldWget(link, scene.folder, "--continue") as whole, HeldWget(link, scene.folder, "--continue") as cut:
         pass
     scene.expect("the first version", whole.again(old), "right")
-    file.write_bytes(longer := old + b"more")
-    node.succeed("post", "--as", "project/log.zip", str(file))
+    post_latest(node, scene, longer := old + b"more")
     scene.expect("what has been appended", whole.again(longer), "right")
     [saved] = cut.folder.iterdir()
     saved.unlink()
