@@ -10,6 +10,21 @@ extension Library {
         LocalFile(try await node.host.open(publication.file), length: publication.length)
     }
 
+    /// Call this before their bytes are published again. A copy of a damaged file would count as another file, and as intact.
+    public func refuseIfDamaged(_ publications: [Publication]) async throws {
+        let snapshot = try await node.current()
+        for publication in publications where !publication.isWithdrawn {
+            guard let posting = snapshot.posting(here: publication.file) else { continue }
+            var hasher = FileHasher()
+            for try await part in try await open(publication).bytes { part.withUnsafeBytes { hasher.update($0) } }
+            guard Manifest(posting: posting, pieces: hasher.finish().pieces).isConsistent else {
+                throw AdminError(
+                    .conflict,
+                    "“\(publication.name)” is damaged on the server's disk, so nothing was changed; upload it again.")
+            }
+        }
+    }
+
     /// Reads the files that could not be read when they were published, and those that version 0.2 has published.
     func examineRemaining() async throws {
         let remaining = store.read { $0.publications.all.filter { $0.media == nil && !$0.isWithdrawn } }

@@ -115,6 +115,12 @@ extension Visit {
         }
         // If this is interrupted, no companion is more public than its episode.
         let companions = options.changesAudience == true ? records.companions(of: old) : []
+        if options.changesAudience == true {
+            let image = files.contains { $0.field != "file" } ? nil : old.image
+            let hidden = options.isPrivate ? [image].compactMap(\.self) + (old.attachments ?? []) : []
+            try await site.library.refuseIfDamaged(
+                (file == nil ? [old] : []) + companions + hidden.compactMap { records.publications[$0] })
+        }
         if old.role == .listed, !companions.isEmpty {
             try await site.library.change { $0.noteHiddenByThemselves(among: companions) }
         }

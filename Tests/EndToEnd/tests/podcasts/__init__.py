@@ -282,6 +282,19 @@ def schedule(scene: PodcastScene) -> None:
     scene.expect("  tomorrow's episode is listed", b"Tomorrow" in listed, False)
 
 
+def damaged_original(scene: PodcastScene) -> None:
+    """Another audience needs a copy of the file, which would pass its damage off as the right bytes."""
+    audio, title = mp3(), "Scratched"
+    episode = scene.owner.publish("scratched.mp3", audio, title=title)
+    next(scene.node.data.glob(f"files/*/{file_id(episode['link'])}")).write_bytes(bytes(len(audio)))
+    reply = scene.owner.submit_files(episode["page"], title=title, audience="private")
+    scene.expect("making it private is refused, with the cause", (reply.status, "“scratched.mp3” is damaged" in reply.text), (409, True))
+    scene.expect("  it is still in the feed", len(own_episodes(scene, title)), 1)
+    scene.save(episode["page"], [("scratched.mp3", audio)], title=title, audience="private")
+    private = scene.owner.page(episode["page"]).find(r'(http://[^"<\s]+/f/[^"<\s]+/scratched\.mp3)')
+    scene.expect("with the file uploaded again, it is right and private", (scene.get(private).body == audio, own_episodes(scene, title)), (True, []))
+
+
 def delivery(scene: PodcastScene) -> None:
     for name, path, fields in ("feed", "/olga/feed.xml", {}), ("page", "/olga/", PAGE):
         plain, packed = scene.ask(path, fields), scene.ask(path, fields | GZIP)
@@ -394,7 +407,7 @@ IMPORTS = {
     "private": podcast_completeness.private_shows,
     "bounds": podcast_completeness.bounds,
 }
-EPISODES = named(posting, schedule, previews, replacement, audience, delivery, moving_out)
+EPISODES = named(posting, schedule, previews, replacement, audience, damaged_original, delivery, moving_out)
 SCENES = [
     ScenePlan("imports", setup, IMPORTS, (python_libraries,)),
     ScenePlan("episodes", setup, EPISODES, (python_libraries,)),
