@@ -9,8 +9,17 @@ public protocol OutgoingPieceVerifier: Sendable {
     func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool
 
     /// Reads these bytes into memory, and verifies every piece that contains any of them. This waits for the disk.
-    /// - Throws: `DamagedPiece` if a piece does not match the manifest or cannot be read.
+    /// - Throws: `DamagedPiece` if a piece does not match the manifest or cannot be read, and another error if the
+    ///   manifest is not known.
     func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws
+
+    /// As long as the result exists, a file of which some bytes were verified can be verified further, even if it is
+    /// removed from the node.
+    func hold(_ file: FileID) -> (any Sendable)?
+}
+
+extension OutgoingPieceVerifier {
+    public func hold(_ file: FileID) -> (any Sendable)? { nil }
 }
 
 /// A piece on disk does not match its file's manifest, or cannot be read.

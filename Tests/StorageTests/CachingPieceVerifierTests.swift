@@ -3,6 +3,7 @@ import Dispatch
 import Glibc
 import Overlay
 import Primitives
+import Synchronization
 import Testing
 
 @testable import Storage
@@ -136,6 +137,51 @@ import Testing
         try file.write([1], at: 5 << 20)
         #expect(throws: DamagedPiece.self) { try verify(6 << 20 - 10) }
         try verify(7 << 20)
+    }
+
+    @Test func `verifies a file that is removed while it is being sent`() throws {
+        let stored = Mutex<Manifest?>(manifest)
+        let verifier = CachingPieceVerifier { _ in stored.withLock(\.self) }
+        try flip(900_000)
+        let file = try OpenFile(path, O_RDONLY)
+        try verifier.verify(0..<10, of: manifest.file, isFilling: false, on: file.descriptor)
+        stored.withLock { $0 = nil }
+        try folder.discard(manifest.file)
+        try verifier.verify(0..<700_000, of: manifest.file, isFilling: false, on: file.descriptor)
+        #expect(throws: DamagedPiece.self) {
+            try verifier.verify(whole, of: manifest.file, isFilling: false, on: file.descriptor)
+        }
+    }
+
+    @Test func `refuses a file that is removed before its first bytes are verified`() throws {
+        let file = try OpenFile(path, O_RDONLY)
+        #expect(throws: StorageError.noSuchFile(manifest.file)) {
+            try CachingPieceVerifier { _ in nil }.verify(
+                whole, of: manifest.file, isFilling: false, on: file.descriptor)
+        }
+    }
+
+    @Test func `forgets a removed file among many others only when its last reader has gone`() throws {
+        let stored = Mutex([manifest.file: manifest])
+        let verifier = CachingPieceVerifier { id in stored.withLock { $0.removeValue(forKey: id) } }
+        let (file, other) = (try OpenFile(path, O_RDONLY), try OpenFile(scratch.path + "/other", O_RDWR | O_CREAT))
+        func verifyAfterOthers(from first: Int) throws {
+            for number in first...first + CachingPieceVerifier.recordLimit {
+                let content = Array("\(number)".utf8)
+                let manifest = described(content)
+                stored.withLock { $0[manifest.file] = manifest }
+                try other.write(content, at: 0)
+                try verifier.verify(0..<1, of: manifest.file, isFilling: true, on: other.descriptor)
+            }
+            try verifier.verify(whole, of: manifest.file, isFilling: false, on: file.descriptor)
+        }
+        var holds = [verifier.hold(manifest.file), verifier.hold(manifest.file)]
+        try verifier.verify(0..<10, of: manifest.file, isFilling: false, on: file.descriptor)
+        verifier.aheadQueue.sync {}
+        holds.removeLast()
+        try verifyAfterOthers(from: 10_000)
+        holds.removeLast()
+        #expect(throws: StorageError.noSuchFile(manifest.file)) { try verifyAfterOthers(from: 20_000) }
     }
 
     @Test func `a file that ends too soon is damaged there`() throws {

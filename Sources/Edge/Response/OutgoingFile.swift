@@ -18,6 +18,8 @@ struct OutgoingFile {
     private let isFilling: Bool
     /// Nil to send the bytes unverified.
     private let verification: (any OutgoingPieceVerifier)?
+    /// See `OutgoingPieceVerifier.hold`.
+    private let hold: (any Sendable)?
     /// The file's state at the last check; nil if changes do not matter.
     private var state: State?
 
@@ -42,6 +44,7 @@ struct OutgoingFile {
     ) throws(TruncatedFile) {
         handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: descriptor)
         (self.id, self.isFilling, self.verification) = (id, isFilling, verification)
+        hold = verification?.hold(id)
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, Int64(facts.st_size) >= length else {
             close()
@@ -73,6 +76,12 @@ struct OutgoingFile {
 
     /// The file or its metadata has changed since the last check.
     var hasChanged: Bool { state != nil && state != currentState }
+
+    /// The file has no name any more, so its damage says nothing about a copy that the node has got since.
+    var isDeleted: Bool {
+        var facts = stat()
+        return (try? handle.withUnsafeFileDescriptor { fstat($0, &facts) }) == 0 && facts.st_nlink == 0
+    }
 
     /// Whether the content is the same as at the last check. If a program has written to the file and restored the
     /// modification time, the change is not noticed. Changes to the name or permissions do not count, since they happen

@@ -168,7 +168,7 @@ final class FileResponseSender {
         guard let file, !slice.isEmpty else { return write(slice, withHead: withHead, context) }
         let isUnchanged = self.file?.hasSameContent() ?? true
         guard withHead || isUnchanged else {
-            // A file that is being removed can no longer be verified. The client resumes, here or at another holder.
+            // The file was written to. The client resumes, here or at another holder.
             isWriting = false
             return connection.close()
         }
@@ -303,7 +303,7 @@ final class FileResponseSender {
     private func breakOff(_ error: any Error, isUnsent: Bool) {
         // The channel is not writing a slice.
         isWriting = false
-        if isOnDisk { connection.services.unreadable(request.file.id, error) }
+        if isOnDisk, file?.isDeleted != true { connection.services.unreadable(request.file.id, error) }
         if isUnsent { giveUp(because: .unreadable) } else { connection.close() }
     }
 

@@ -79,9 +79,11 @@ extension NodeRunner {
             verification: CachingPieceVerifier(
                 manifest: { [fileStore, copies = supportedCopies] file in
                     guard copies.posting(of: file) != nil else { return try fileStore.manifestIfStored(file) }
-                    guard let manifest = copies.folder.manifest(of: file) else { throw DamagedPiece(0) }
-                    return manifest
-                }, isOutside: PieceFolder.isOutside))
+                    if let manifest = copies.folder.manifest(of: file) { return manifest }
+                    // The copy may have been dropped just now.
+                    guard copies.posting(of: file) == nil else { throw DamagedPiece(0) }
+                    return nil
+                }))
         services.operatorDetails = { [live = self.limits] in live.current.operatorDetails }
         services.website = website
         services.paths = library

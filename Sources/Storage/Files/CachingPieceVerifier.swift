@@ -67,6 +67,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     }
 
     fileprivate struct Record {
+        /// Lets the last readers of a file that is removed finish their downloads.
+        let manifest: Manifest
         let parts: PieceSubdivision
         var stamp: Stamp
         let began: ContinuousClock.Instant
@@ -74,8 +76,13 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         var verified: [PieceSubdivision.Set]
         /// The pieces whose parts were all verified.
         var whole: Bitfield
-        /// Kept for a source's file, which may change while its last readers get it.
-        var manifest: Manifest?
+    }
+
+    private final class Hold: Sendable {
+        let release: @Sendable () -> Void
+
+        init(release: @escaping @Sendable () -> Void) { self.release = release }
+        deinit { release() }
     }
 
     /// How long a verification is valid. Bytes can leave the page cache, and another process can reload them from the
@@ -83,9 +90,9 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// limit ensures that they are verified again. The value is a guess: hashing popular files once an hour takes a
     /// thousandth of a core per gigabyte.
     static let lifetime = Duration.seconds(3600)
-    /// The most files to remember. A file usually takes 2 KiB of memory, and 128 KiB at most. When the limit is
-    /// reached, all files are forgotten and verified again.
-    static let recordLimit = 4096
+    /// The most files and pieces to remember; the pieces take 4 MiB. When a limit is reached, all files that are not
+    /// being sent are forgotten and verified again.
+    static let (recordLimit, pieceLimit) = (4096, 2 * PieceGeometry.pieceLimit)
     /// How many bytes to verify ahead of the requested ones, so that reading and hashing overlap with sending. A hard
     /// disk reads this many bytes in 40 ms.
     private static let ahead: Int64 = 4 << 20
@@ -97,8 +104,11 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private static let tries = 2
 
     private let manifest: @Sendable (FileID) throws -> Manifest?
-    private let isOutside: @Sendable (FileID, Int32) -> Bool
     private let records = Mutex<[FileID: Record]>([:])
+    /// The number of results of `hold` that exist for each file.
+    private let holds = Mutex<[FileID: Int]>([:])
+    /// The files and pieces that were added to `records` since it was last cleared.
+    private let added = Mutex((files: 0, pieces: 0))
     /// The pieces that threads are hashing now. Another thread that needs the same piece waits.
     private let underWay = Mutex<[PieceKey: DispatchGroup]>([:])
     private let hashes = PartHashes()
@@ -108,13 +118,13 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private typealias PieceKey = PartHashes.PieceKey
 
     /// - Parameter manifest: returns the manifest of a file that is here.
-    /// - Parameter isOutside: see `PieceFolder.isOutside`.
-    public init(
-        manifest: @escaping @Sendable (FileID) throws -> Manifest?,
-        isOutside: @escaping @Sendable (FileID, Int32) -> Bool = { _, _ in false }
-    ) {
-        self.isOutside = isOutside
+    public init(manifest: @escaping @Sendable (FileID) throws -> Manifest?) {
         self.manifest = manifest
+    }
+
+    public func hold(_ file: FileID) -> (any Sendable)? {
+        holds.withLock { $0[file, default: 0] += 1 }
+        return Hold { self.holds.withLock { $0[file] = $0[file].flatMap { $0 > 1 ? $0 - 1 : nil } } }
     }
 
     public func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
@@ -127,14 +137,10 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     }
 
     public func verify(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) throws {
-        let isOutside = isOutside(file, descriptor)
         guard let manifest = try manifest(file) ?? records.withLock({ $0[file]?.manifest }) else {
-            guard !isOutside else { throw DamagedPiece(0) }
-            // The file has no manifest any more, since it is being removed. Its bytes are sent without being verified.
-            return clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
+            throw StorageError.noSuchFile(file)
         }
         let reader = PieceChecker(manifest, on: descriptor, path: "\(file)")
-        defer { if isOutside { records.withLock { $0[file]?.manifest = manifest } } }
         for _ in 0..<Self.tries {
             try verify(bytes, isFilling: isFilling, reader)
             if isVerified(bytes, of: file, isFilling: isFilling, on: descriptor) { break }
@@ -238,12 +244,22 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private func begin(_ manifest: Manifest, _ stamp: Stamp) -> Bitfield {
         records.withLock { records in
             if let record = records[manifest.file], record.isValid(stamp) { return record.whole }
-            if records.count >= Self.recordLimit { records.removeAll() }
+            if records[manifest.file] == nil { makeRoom(for: manifest, in: &records) }
             let none = Bitfield(count: manifest.geometry.count)
             records[manifest.file] = Record(
-                parts: PieceSubdivision(manifest.geometry), stamp: stamp, began: .now,
+                manifest: manifest, parts: PieceSubdivision(manifest.geometry), stamp: stamp, began: .now,
                 verified: Array(repeating: 0, count: none.count), whole: none)
             return none
+        }
+    }
+
+    private func makeRoom(for manifest: Manifest, in records: inout [FileID: Record]) {
+        added.withLock { added in
+            if added.files >= Self.recordLimit || added.pieces + manifest.pieces.count > Self.pieceLimit {
+                records = holds.withLock { holds in records.filter { holds[$0.key] != nil } }
+                added = (0, 0)
+            }
+            added = (added.files + 1, added.pieces + manifest.pieces.count)
         }
     }
 

@@ -8,12 +8,6 @@ extension PieceFolder {
     /// Where a file's bytes are; nil unless it is a link.
     public func target(of file: FileID) -> String? { linkTarget(path(of: file)) }
 
-    /// Whether a result of `open` has followed such a link, which may be gone by now.
-    public static func isOutside(_ file: FileID, on descriptor: Int32) -> Bool {
-        linkTarget("/proc/self/fd/\(descriptor)")?.utf8.split(separator: UInt8(ascii: "/")).last?.starts(
-            with: file.description.utf8) == false
-    }
-
     /// The `SourceFile.version` of the target; empty if that is missing, and nil unless the file is a link.
     public func linkedVersion(of file: FileID) -> String? {
         var facts = stat()

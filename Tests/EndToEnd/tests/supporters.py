@@ -2,6 +2,7 @@
 
 import http.client
 import itertools
+import os
 import signal
 import threading
 import time
@@ -142,6 +143,25 @@ def failing(scene: Scene) -> None:
     until(TIMEOUT, lambda: serves(ben, link, content), "with a larger share, it serves again")
     ben.succeed("supporters", "--stop", "anna")
     scene.expect("it stops: its files, the publisher's supporters", (held(ben), supporter_of(anna)), (set(), {}))
+
+
+def dropping(scene: Scene) -> None:
+    """A supporter drops a damaged copy and a sound one while readers are downloading them."""
+    [anna] = scene.network("anna")
+    files = dict(scene.post(anna, f"{name}.mp3", seconds=1500) for name in ("damaged", "sound"))
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    damaged, sound = files
+    until(TIMEOUT, lambda: len(held(ben)) == 2 and all(serves(ben, *file) for file in files.items()), "it serves the files")
+    with next(ben.data.glob(f"files/supported/*/{file_id(damaged)}")).open("r+b") as copy:
+        copy.seek(-1000, os.SEEK_END)
+        copy.write(bytes(1000))
+    readings = {link: Reading(ben.url + urlsplit(link).path).begin(1000) for link in files}
+    scene.expect("the readers have begun at", {urlsplit(each.url).netloc for each in readings.values()}, {urlsplit(ben.url).netloc})
+    anna.succeed("unpost", damaged)
+    anna.succeed("unpost", sound)
+    until(TIMEOUT, lambda: not held(ben), "it deletes the files")
+    scene.expect("their downloads", [readings[link].finish().outcome(files[link]) for link in files], ["broken off", "right"])
+    scene.expect("  what they have is right", all(files[link].startswith(readings[link].body) for link in files), True)
 
 
 def changing(scene: Scene) -> None:
@@ -446,4 +466,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, large_release, sharing, keeping_last_copies, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, dropping, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, large_release, sharing, keeping_last_copies, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
