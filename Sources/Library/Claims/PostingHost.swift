@@ -34,6 +34,8 @@ public protocol PostingHost: Sendable {
     func set(_ budgets: [BudgetPlan]) async throws
 
     func open(_ file: FileID) async throws -> BlockingReader
+    /// Reads all of a posted file. If it is damaged or missing, its repair begins.
+    func isIntact(_ file: FileID) async throws -> Bool
     /// Whether a file's bytes are in a source's folder or bucket, where they can change.
     func isKeptBySource(_ file: FileID) -> Bool
 }

@@ -10,19 +10,9 @@ extension Library {
         LocalFile(try await node.host.open(publication.file), length: publication.length)
     }
 
-    /// Call this before their bytes are published again. A copy of a damaged file would count as another file, and as intact.
-    public func refuseIfDamaged(_ publications: [Publication]) async throws {
-        let snapshot = try await node.current()
-        for publication in publications where !publication.isWithdrawn {
-            guard let posting = snapshot.posting(here: publication.file) else { continue }
-            var hasher = FileHasher()
-            for try await part in try await open(publication).bytes { part.withUnsafeBytes { hasher.update($0) } }
-            guard Manifest(posting: posting, pieces: hasher.finish().pieces).isConsistent else {
-                throw AdminError(
-                    .conflict,
-                    "“\(publication.name)” is damaged on the server's disk, so nothing was changed; upload it again.")
-            }
-        }
+    /// Ask this before its bytes are published again. A copy of a damaged file would count as another file, and as intact.
+    public func isIntact(_ publication: Publication) async throws -> Bool {
+        try await node.host.isIntact(publication.file)
     }
 
     /// Reads the files that could not be read when they were published, and those that version 0.2 has published.

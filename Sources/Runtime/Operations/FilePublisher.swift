@@ -79,6 +79,8 @@ struct FilePublisher: PostingHost {
 
     func open(_ file: FileID) async throws -> BlockingReader { try await disk.perform { try buckets.open(file) } }
 
+    func isIntact(_ file: FileID) async throws -> Bool { try await fileStore.isIntact(own: file) }
+
     func isKeptBySource(_ file: FileID) -> Bool { fileStore.isKeptBySource(file) }
 
     // MARK: Postings

@@ -274,6 +274,23 @@ final class FileStore: Sendable {
 
     // MARK: Damaged and unreadable files
 
+    /// See `PostingHost.isIntact`. A file in a bucket is verified and repaired whenever it is read.
+    func isIntact(own file: FileID) async throws -> Bool {
+        guard remote[file] == nil else { return true }
+        return try await DispatchQueue.global().perform { [self] in
+            guard let manifest = try manifestIfStored(file) else { return false }
+            do throws(StorageError) {
+                let pieces = try folder.examine(manifest).damaged
+                for piece in pieces { damaged(piece..<piece + 1, of: manifest, isOwn: true) }
+                return pieces.isEmpty
+            } catch {
+                guard error.meaning != .passing else { throw error }
+                unreadable(file, error, isOwn: true)
+                return false
+            }
+        }
+    }
+
     /// Calls `unreadable` without waiting for the disk. Further reports of the file are dropped meanwhile.
     func reportUnreadable(_ file: FileID, _ error: any Error, isOwn: Bool) {
         guard reported.withLock({ $0.insert(file).inserted }) else { return }

@@ -116,10 +116,10 @@ extension Visit {
         // If this is interrupted, no companion is more public than its episode.
         let companions = options.changesAudience == true ? records.companions(of: old) : []
         if options.changesAudience == true {
-            let image = files.contains { $0.field != "file" } ? nil : old.image
-            let hidden = options.isPrivate ? [image].compactMap(\.self) + (old.attachments ?? []) : []
-            try await site.library.refuseIfDamaged(
-                (file == nil ? [old] : []) + companions + hidden.compactMap { records.publications[$0] })
+            let keepsImage = form["removeImage"].isEmpty && !files.contains { $0.field != "file" }
+            try await refuseIfDamaged(
+                (file == nil ? [old] : []) + companions, image: options.isPrivate && keepsImage ? old.image : nil,
+                attachments: options.isPrivate ? old.attachments ?? [] : [])
         }
         if old.role == .listed, !companions.isEmpty {
             try await site.library.change { $0.noteHiddenByThemselves(among: companions) }
@@ -154,6 +154,21 @@ extension Visit {
         }
         let isStillPublic = try await site.node.current().posting(here: old.file) != nil && options.isPrivate
         return .redirect(to: "/-/files/\(old.id)", isStillPublic ? .shared : .saved)
+    }
+
+    /// Verifies what another audience gets a copy of, before anything is changed.
+    private func refuseIfDamaged(_ files: [Publication], image: String?, attachments: [String]) async throws {
+        let all = site.library.records.publications
+        var copied = files.map { ($0, "“\($0.name)”", "upload it with “Replace the file” on its page") }
+        if let image = image.flatMap({ all[$0] }) { copied.append((image, "The image", "replace or remove it")) }
+        copied += attachments.compactMap { all[$0] }.map { ($0, "An imported attachment", "import the show again") }
+        for (file, subject, remedy) in copied where !file.isWithdrawn {
+            guard try await !site.library.isIntact(file) else { continue }
+            throw AdminError(
+                .conflict,
+                "\(subject) is damaged or missing on the server, so nothing was changed. If another node has a copy, "
+                    + "try again in a few minutes; otherwise \(remedy).")
+        }
     }
 
     private func give(_ companions: [Publication], audienceOf episode: PublishingOptions) async throws {

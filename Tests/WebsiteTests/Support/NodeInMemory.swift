@@ -84,6 +84,13 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     func note(names: [FileID: [String]]) {}
     func checkRoom(forBudgetsOf files: Set<FileID>) {}
     func set(_ budgets: [BudgetPlan]) {}
+    func isIntact(_ file: FileID) throws -> Bool {
+        guard let posting = reading().posting(here: file), let pieces = hashes.withLock({ $0[file] }) else {
+            return false
+        }
+        return try folder.examine(Manifest(posting: posting, pieces: pieces)).damaged.isEmpty
+    }
+
     func isKeptBySource(_ file: FileID) -> Bool { false }
 
     func accepting<Value: Sendable>(batch: Int?, _ post: (PieceFolder) async throws -> Value) async throws -> Value {

@@ -294,6 +294,32 @@ def damaged_original(scene: PodcastScene) -> None:
     private = scene.owner.page(episode["page"]).find(r'(http://[^"<\s]+/f/[^"<\s]+/scratched\.mp3)')
     scene.expect("with the file uploaded again, it is right and private", (scene.get(private).body == audio, own_episodes(scene, title)), (True, []))
 
+    episode = scene.owner.publish("lost.mp3", mp3(), title="Lost")
+    scene.save(episode["page"], [("cover.png", image := shows.png())], "image", title="Lost")
+    next(path for path in scene.node.data.glob("files/??/*") if path.read_bytes() == image).unlink()
+    reply = scene.owner.submit_files(episode["page"], title="Lost", audience="private")
+    scene.expect("the same with a missing image", (reply.status, "The image is damaged or missing" in reply.text), (409, True))
+    scene.save(episode["page"], title="Lost", audience="private", removeImage="on")
+    scene.expect("  without the image, it leaves the feed", own_episodes(scene, "Lost"), [])
+
+
+def repaired_original(scene: PodcastScene) -> None:
+    """The refusal has the damaged file fetched from a member, without waiting for a reader to find the damage."""
+    with Network(scene.node.program, WORLD[:2], scene.folder.folder("friends"), PodcastNode, TIMEOUT) as network:
+        node, friend = network.nodes
+        owner, audio = account(node, "olga", "--owner"), mp3()
+        episode = owner.publish("shared.mp3", audio, title="Shared")
+        until(TIMEOUT, lambda: any(file["copy"]["state"] == "complete" for file in friend.ask("list")), "the member has a copy")
+        next(node.data.glob(f"files/*/{file_id(episode['link'])}")).write_bytes(bytes(len(audio)))
+
+        def hide() -> int:
+            return owner.submit_files(episode["page"], title="Shared", audience="private").status
+
+        scene.expect("the first attempt to make it private", hide(), 409)
+        until(TIMEOUT, lambda: hide() == 303, "a later one succeeds")
+        private = owner.page(episode["page"]).find(r'(http://[^"<\s]+/f/[^"<\s]+/shared\.mp3)')
+        scene.expect("  the private file is right", scene.get(private).body == audio, True)
+
 
 def delivery(scene: PodcastScene) -> None:
     for name, path, fields in ("feed", "/olga/feed.xml", {}), ("page", "/olga/", PAGE):
@@ -407,7 +433,7 @@ IMPORTS = {
     "private": podcast_completeness.private_shows,
     "bounds": podcast_completeness.bounds,
 }
-EPISODES = named(posting, schedule, previews, replacement, audience, damaged_original, delivery, moving_out)
+EPISODES = named(posting, schedule, previews, replacement, audience, damaged_original, repaired_original, delivery, moving_out)
 SCENES = [
     ScenePlan("imports", setup, IMPORTS, (python_libraries,)),
     ScenePlan("episodes", setup, EPISODES, (python_libraries,)),
