@@ -20,6 +20,8 @@ class Resource:
     status: int = 200
     is_chunked: bool = False
     is_cut_off: bool = False
+    # Called before a GET is answered, so in the order of the requests even if the client has abandoned one.
+    on_get: Callable[[], object] = lambda: None
     # Called between the two halves of the body. It may wait, or change the body.
     halfway: Callable[[], object] = lambda: None
 
@@ -85,6 +87,8 @@ class Handler(BaseHTTPRequestHandler):
         validator, condition = ("ETag", "If-None-Match") if fields["ETag"] else ("Last-Modified", "If-Modified-Since")
         status = 304 if file.status == 200 and self.headers.get(condition, "") == fields.get(validator) else file.status
         origin.requests.append(Request(self.command, path, self.headers, status))
+        if self.command == "GET":
+            file.on_get()
         self.send_response(status)
         for name, value in fields.items():
             if value is not None:

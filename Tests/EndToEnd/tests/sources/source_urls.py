@@ -43,13 +43,16 @@ def fetching(scene: Scene) -> None:
 
 
 def faulty(length: int) -> dict[str, Resource]:
-    def cut_every_other() -> None:
-        files["cut-off-without-length"].is_cut_off ^= True
+    def cut_every_other(*, is_cut_off: bool) -> Resource:
+        file = Resource(fields={"Content-Length": None}, is_cut_off=is_cut_off)
+        file.on_get = lambda: setattr(file, "is_cut_off", not file.is_cut_off)
+        return file
 
     files = {
         "cut-off": Resource(is_cut_off=True),
         "cut-off-chunks": Resource(is_cut_off=True, is_chunked=True),
-        "cut-off-without-length": Resource(fields={"Content-Length": None}, halfway=cut_every_other),
+        "cut-off-without-length": cut_every_other(is_cut_off=False),
+        "cut-off-later-without-length": cut_every_other(is_cut_off=True),
         "length-too-long": Resource(fields={"Content-Length": str(length + 1)}),
         "partial": Resource(status=206),
         "failing": Resource(status=500),
