@@ -37,7 +37,8 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
                 "cannot be used, since too little allowance is left; raise it, or set “free: true” if this traffic is not billed"
             )
         case .timedOut, .stalled: self.init("is too slow, or does not answer; check its server", .unreachable)
-        case .connectionLost, .truncated: self.init("cannot be reached: \(error); check its server", .passing)
+        case .connectionLost, .requestUnread, .truncated:
+            self.init("cannot be reached: \(error); check its server", .passing)
         case .badRequest, .unresolved, .unreachable, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted,
             .unreadable, .sourceTooShort, .cancelled, .busy, .stopped, .other:
             self.init("cannot be reached: \(error); check its server and “endpoint”", .unreachable)

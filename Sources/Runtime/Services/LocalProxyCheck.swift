@@ -35,7 +35,8 @@ struct LocalProxyCheck: Sendable {
         } catch {
             switch error {
             case .cancelled, .busy, .stopped, .unaffordable: return nil
-            case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .truncated,
+            case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread,
+                .truncated,
                 .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .declined, .unreadable, .sourceTooShort,
                 .other:
                 return .nobody

@@ -12,6 +12,8 @@ public enum HTTPClientError: Error, Hashable, Sendable {
     case stalled
     /// The connection was lost before or during the answer.
     case connectionLost
+    /// The server at a Unix socket closed the connection before it had read the whole request.
+    case requestUnread
     /// The answer ended before its announced length.
     case truncated
     case answerTooLarge(limit: ByteCount)
@@ -43,6 +45,7 @@ extension HTTPClientError: CustomStringConvertible {
         case .timedOut: "no answer came in time"
         case .stalled: "the transfer became too slow"
         case .connectionLost: "the connection was lost"
+        case .requestUnread: "the request was not read"
         case .truncated: "the answer ended too early"
         case .answerTooLarge(let limit): "the answer is longer than \(limit)"
         case .tooManyRedirects: "the answer redirects more often than allowed"

@@ -79,6 +79,10 @@ final class HTTPClientTransfer {
         // If a server refuses an upload, it sends an answer and closes the connection. The outcome is then this answer,
         // and not the failed write.
         let refusedUpload = code == CURLE_SEND_ERROR && head.status >= 400
+        // A Unix socket that is closed with nothing left to read gives no error, but the end of the stream.
+        if order.request.unixSocket != nil, head.status == 0, [CURLE_SEND_ERROR, CURLE_RECV_ERROR].contains(code) {
+            return .failure(.requestUnread)
+        }
         guard code == CURLE_OK || refusedUpload else {
             return .failure(HTTPClientError(code, detail: String(cString: errorText)))
         }

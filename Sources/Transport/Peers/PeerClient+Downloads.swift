@@ -164,7 +164,8 @@ public enum FetchFailure: Error, Hashable, Sendable {
         switch error {
         case .declined: self = .declined
         case .unaffordable: self = .unaffordable
-        case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .truncated, .answerTooLarge,
+        case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread, .truncated,
+            .answerTooLarge,
             .tooManyRedirects, .notHTTP, .untrusted, .unreadable, .sourceTooShort, .cancelled, .busy, .stopped, .other:
             self = .failed(error)
         }

@@ -275,7 +275,8 @@ extension CallFailure {
         case .timedOut, .stalled: self = .timedOut
         case .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .declined: self = .malformed
         case .unaffordable, .cancelled, .busy, .stopped: self = .untried
-        case .badRequest, .unresolved, .unreachable, .connectionLost, .untrusted, .unreadable, .sourceTooShort, .other:
+        case .badRequest, .unresolved, .unreachable, .connectionLost, .requestUnread, .untrusted, .unreadable,
+            .sourceTooShort, .other:
             self = .unreachable
         }
     }

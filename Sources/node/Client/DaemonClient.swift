@@ -134,12 +134,18 @@ struct DaemonClient: Sendable {
         let end = ContinuousClock.now + patience
         while true {
             try await waitWhileStarting()
-            let answer: HTTPClientResponse
-            do { answer = try await httpClient.send(request) } catch { throw complaint(about: error) }
-            guard answer.status != 200, .now < end,
-                (try? JSONDecoder().decode(EmptyAnswer.self, from: Data(answer.body)))?.error
-                    == AdminError.catchingUp.sentence
-            else { return answer }
+            do throws(HTTPClientError) {
+                let answer = try await httpClient.send(request)
+                guard answer.status != 200, .now < end,
+                    (try? JSONDecoder().decode(EmptyAnswer.self, from: Data(answer.body)))?.error
+                        == AdminError.catchingUp.sentence
+                else { return answer }
+            } catch {
+                // A node that starts again can close its socket just after `waitWhileStarting` has found it open.
+                guard [.unreachable, .requestUnread].contains(error), .now < end,
+                    access(socket, W_OK) == 0 || errno == ENOENT, LocalNode.isRunning(in: dataDirectory)
+                else { throw complaint(about: error) }
+            }
             try await Task.sleep(for: .milliseconds(250))
         }
     }
