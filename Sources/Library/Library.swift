@@ -29,7 +29,6 @@ public final class Library: Sendable {
     let contents: Contents
     let ownMirrors = Mutex<[MirrorSettings]>([])
     let changedAtSources = Mutex<Set<FileID>>([])
-    let returnedPostings = Mutex<Set<FileID>>([])
     let memberCopies = Mutex(MemberCopies())
     /// By the ID of the upload.
     let uploadLocks = KeyedLocks<String>()
@@ -122,7 +121,6 @@ public final class Library: Sendable {
     public func maintain() async {
         guard (try? await gate.pass()) != nil else { return }
         await background.attempt("keep private files within their network") { try await confinePrivateFiles() }
-        // This comes first, since a backup's mark would make the reconciler replace such a posting.
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("record denied files") { try await saveDeniedContents() }

@@ -6,22 +6,29 @@ import Synchronization
 
 // After a restore, members return this node's later postings of the files that the backup has.
 extension Library {
-    public func noteReturnedPosting(of file: FileID) { returnedPostings.withLock { _ = $0.insert(file) } }
+    public func noteReturnedPosting(of file: FileID) { reconciler.returnedPostings.withLock { _ = $0.insert(file) } }
 
     /// A posting with a name that no claim has belongs to a claim that the backup lacks. It becomes the operator's link, so
     /// that the file outlasts the claims from the backup.
     func adoptReturned() async throws {
-        let files = returnedPostings.withLock { $0 }
+        let files = reconciler.returnedPostings.withLock { $0 }
         guard !files.isEmpty else { return }
         let postings = try await files.sorted().compactMap(node.host.catalogue().posting(here:))
         try await transact { [store] change in
-            for posting in postings where !store.hasChangedSinceStart(posting.file) {
-                let claims = try change.database.claims(on: posting.file)
-                if store.isUnreconciled(posting.file), claims.allSatisfy(\.isWithdrawn) { continue }
-                guard !claims.isEmpty, !claims.contains(where: { $0.postedName == posting.name }) else { continue }
+            for posting in postings
+            where store.lacksClaim(for: posting, among: try change.database.claims(on: posting.file)) {
                 try change.save(Claim(operatorsLinkTo: posting))
             }
         }
-        returnedPostings.withLock { $0.subtract(files) }
+        reconciler.returnedPostings.withLock { $0.subtract(files) }
+    }
+}
+
+extension RecordStore {
+    /// Whether a returned posting belongs to a claim that the backup lacks.
+    func lacksClaim(for posting: Posting, among claims: [Claim]) -> Bool {
+        if hasChangedSinceStart(posting.file) { return false }
+        if isUnreconciled(posting.file), claims.allSatisfy(\.isWithdrawn) { return false }
+        return !claims.isEmpty && !claims.contains { $0.postedName == posting.name }
     }
 }

@@ -34,6 +34,9 @@ final class Reconciler: Sendable {
     /// The postings reflect the claims that have expired until then.
     private let expiredUntil = Mutex(WallTime(milliseconds: 0))
 
+    /// Files with a posting that `Library.adoptReturned` has not seen yet.
+    let returnedPostings = Mutex<Set<FileID>>([])
+
     init(own: NodeID, store: RecordStore, node: NodeConnection, now: @escaping @Sendable () -> WallTime) {
         (self.own, self.store, self.node, self.now) = (own, store, node, now)
     }
@@ -188,6 +191,10 @@ final class Reconciler: Sendable {
                 let posting = catalogue.posting(here: file)
                     ?? (renewing.contains(file) ? catalogue.entries.posting(of: file) : nil)
             else { continue }
+            // It has come back since `Library.adoptReturned` last ran. The claim that it will get marks the file again.
+            if returnedPostings.withLock({ $0.contains(file) }), store.lacksClaim(for: posting, among: claims) {
+                continue
+            }
             guard let wanted = WantedPosting(for: claims, by: own, usualCopies: copies, at: now) else {
                 if posting.expires ?? .latest > now { plan.withdrawals.append(file) }
                 if !claims.isEmpty { plan.withdrawnNames[file] = posting.name }
