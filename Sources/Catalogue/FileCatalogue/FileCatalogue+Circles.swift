@@ -50,6 +50,11 @@ extension FileCatalogue {
         arrivals = (Set(nodes), now + Constants.returnPatience)
     }
 
+    /// Whether the node has yet to follow into this network. Members that have not moved either still send readers there.
+    func isOnItsWay(_ node: NodeID) -> Bool {
+        now < arrivals.until && arrivals.nodes.contains(node) && members[node] == nil
+    }
+
     /// For each member that moves with the file's publisher, and has not said yet whether it has a copy: until when it counts
     /// as a holder.
     func awaitedArrivals(for entry: FileEntry) -> [Instant] {

@@ -239,7 +239,7 @@ extension FileCatalogue {
         let whole = holders.filter(\.isWhole)
         let filling = holders.filter { $0.state == .filling }
         // Includes holders that are expected back soon, so that other trackers do not replace them.
-        let expected = entry.holders.filter { isExpected($0, at: now) }
+        let expected = entry.holders.filter { isExpected($0, at: now) || $0.isWhole && isOnItsWay($0.holder) }
         let told = (whole + filling + expected).prefix(CatalogueAnswer.announcementLimit).map(\.announcement.value)
         return .found(Array(postings.prefix(CatalogueAnswer.postingLimit)), told, kept)
     }

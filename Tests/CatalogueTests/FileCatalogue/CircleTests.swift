@@ -167,6 +167,18 @@ struct CircleTests {
         #expect(node.told(of: secret.file) == [Self.old[0], Self.old[2]])
     }
 
+    @Test func `names holders that are on their way, for ten minutes`() {
+        let file = Self.file(1, isPrivate: false, replicas: 0)
+        var node = Node(Self.old[1], holding: [file])
+        node.settle(node.bench.announce(file.posting, by: Self.old[0]))
+        node.take(.arriving)
+        node.settle(node.bench.tell(.memberGone(Self.old[0])))
+        func holders() -> [NodeID] { node.bench.found(file.file, by: Self.old[2]).announcements.map(\.holder) }
+        #expect(holders() == [Self.old[1], Self.old[0]])
+        node.wait(minutes: 11)
+        #expect(holders() == [Self.old[1]])
+    }
+
     @Test func `counts members that are on their way as holders for ten minutes`() {
         let file = Self.file(1, isPrivate: false, replicas: 2)
         var node = Node(ranked(10..<18, for: file)[0])
