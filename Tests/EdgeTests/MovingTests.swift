@@ -10,9 +10,12 @@ import Transport
 struct MovingTests {
     private final class Moves: MoveBackend {
         let waits = Mutex(0)
+        let hasBegun: Bool
 
-        /// The move begins as the reader's first wait ends.
-        var isSettling: Bool { waits.withLock { $0 > 0 } }
+        init(hasBegun: Bool) { self.hasBegun = hasBegun }
+
+        /// At the latest, the move begins as the reader's first wait ends.
+        var isSettling: Bool { hasBegun || waits.withLock { $0 > 0 } }
 
         func answer(_ question: MoveQuestion, from signer: NodeID) throws(HTTPError) -> MoveAnswer {
             throw HTTPError(.forbidden, "No.")
@@ -24,7 +27,20 @@ struct MovingTests {
     func `a reader who has waited before the move began waits once more`(isFileKept: Bool, holderArrives: Bool)
         async throws
     {
-        let (moves, holder) = (Moves(), NodeID(Bytes32(9, 9, 9, 9)))
+        try await read(during: Moves(hasBegun: false), isFileKept: isFileKept, holderArrives: holderArrives)
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func `a reader whose holder is gone again after a wait in the move waits once more`(
+        isFileKept: Bool, holderArrives: Bool
+    )
+        async throws
+    {
+        try await read(during: Moves(hasBegun: true), isFileKept: isFileKept, holderArrives: holderArrives)
+    }
+
+    private func read(during moves: Moves, isFileKept: Bool, holderArrives: Bool) async throws {
+        let holder = NodeID(Bytes32(9, 9, 9, 9))
         let world = try await EdgeWorld(copy: .none, moves: moves)
         world.routing.apply(.fileGone(world.file))
         world.backend.onResolve.withLock {

@@ -20,7 +20,8 @@ struct CurrentRequest {
     var witnessAgainst: ShortID?
     /// Nil unless they have been looked for.
     var mirrors: RequestMirrors?
-    var hasWaitedForMove = false
+    /// How often the reader has waited for a holder.
+    var waits = 0
     /// Whether the response costs nothing.
     var isUnpaid = false
 }

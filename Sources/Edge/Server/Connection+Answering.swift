@@ -265,7 +265,7 @@ extension Connection {
         let id = isMember ? link.id : link.file
         if let reason = services.routing.absence(of: id) { return refuse(HTTPError(reason)) }
         guard !isMember else { return refuse(HTTPError(.notFound, "This node does not know this file.")) }
-        guard !mayWaitForMove else { return waitForMove(link) }
+        guard !mayWaitForMove else { return wait(for: link) }
         switch outcome {
         case .settled: shared.negativeCache.insert(id, at: services.now())
         case .postponed(let pause):

@@ -70,7 +70,7 @@ extension Connection {
         switch response {
         case .redirect(let node, let url): redirect(request, to: node, at: url, after: query.tried, notes)
         case .wait: wait(for: request.link)
-        case .notFound where mayWaitForMove, .retry where mayWaitForMove: waitForMove(request.link)
+        case .notFound where mayWaitForMove, .retry where mayWaitForMove: wait(for: request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
         case .serve, .exhausted:
@@ -213,6 +213,7 @@ extension Connection {
     /// already known, the trackers are not asked.
     func wait(for link: RequestedLink) {
         let backend = services.backend
+        current.waits += 1
         ask {
             await backend.resolve(link.file)
         } then: { connection, outcome in
@@ -220,13 +221,8 @@ extension Connection {
         }
     }
 
-    /// An earlier wait does not count, since the move may have begun just as that one ended.
-    var mayWaitForMove: Bool { !current.hasWaitedForMove && services.moves?.isSettling == true }
-
-    func waitForMove(_ link: RequestedLink) {
-        current.hasWaitedForMove = true
-        wait(for: link)
-    }
+    /// One wait is not enough, since the move may take the holder away just as that wait ends.
+    var mayWaitForMove: Bool { current.waits < 2 && services.moves?.isSettling == true }
 }
 
 extension HTTPError {
