@@ -6,21 +6,23 @@ import Synchronization
 
 // After a restore, members return this node's later postings of the files that the backup has.
 extension Library {
-    public func noteReturnedPosting(of file: FileID) { reconciler.returnedPostings.withLock { _ = $0.insert(file) } }
+    public func noteReturnedPosting(of file: FileID) {
+        reconciler.returnedPostings.withLock { $0[file, default: 0] += 1 }
+    }
 
     /// A posting with a name that no claim has belongs to a claim that the backup lacks. It becomes the operator's link, so
     /// that the file outlasts the claims from the backup.
     func adoptReturned() async throws {
         let files = reconciler.returnedPostings.withLock { $0 }
         guard !files.isEmpty else { return }
-        let postings = try await files.sorted().compactMap(node.host.catalogue().posting(here:))
+        let postings = try await files.keys.sorted().compactMap(node.host.catalogue().posting(here:))
         try await transact { [store] change in
             for posting in postings
             where store.lacksClaim(for: posting, among: try change.database.claims(on: posting.file)) {
                 try change.save(Claim(operatorsLinkTo: posting))
             }
         }
-        reconciler.returnedPostings.withLock { $0.subtract(files) }
+        reconciler.returnedPostings.withLock { $0 = $0.filter { files[$0.key] != $0.value } }
     }
 }
 

@@ -34,8 +34,9 @@ final class Reconciler: Sendable {
     /// The postings reflect the claims that have expired until then.
     private let expiredUntil = Mutex(WallTime(milliseconds: 0))
 
-    /// Files with a posting that `Library.adoptReturned` has not seen yet.
-    let returnedPostings = Mutex<Set<FileID>>([])
+    /// Files with postings that `Library.adoptReturned` has not seen yet. Their number shows whether another one has come
+    /// back while it was at work.
+    let returnedPostings = Mutex<[FileID: Int]>([:])
 
     init(own: NodeID, store: RecordStore, node: NodeConnection, now: @escaping @Sendable () -> WallTime) {
         (self.own, self.store, self.node, self.now) = (own, store, node, now)
@@ -192,7 +193,7 @@ final class Reconciler: Sendable {
                     ?? (renewing.contains(file) ? catalogue.entries.posting(of: file) : nil)
             else { continue }
             // It has come back since `Library.adoptReturned` last ran. The claim that it will get marks the file again.
-            if returnedPostings.withLock({ $0.contains(file) }), store.lacksClaim(for: posting, among: claims) {
+            if returnedPostings.withLock({ $0[file] != nil }), store.lacksClaim(for: posting, among: claims) {
                 continue
             }
             guard let wanted = WantedPosting(for: claims, by: own, usualCopies: copies, at: now) else {
