@@ -115,16 +115,18 @@ extension Visit {
         }
         // If this is interrupted, no companion is more public than its episode.
         let companions = options.changesAudience == true ? records.companions(of: old) : []
+        // A private one keeps its link, unless the episode becomes public.
+        let following = companions.filter { options.role == .listed ? $0.role != .listed : !$0.file.isPrivate }
         if options.changesAudience == true {
             let keepsImage = form["removeImage"].isEmpty && !files.contains { $0.field != "file" }
             try await refuseIfDamaged(
-                (file == nil ? [old] : []) + companions, image: options.isPrivate && keepsImage ? old.image : nil,
+                (file == nil ? [old] : []) + following, image: options.isPrivate && keepsImage ? old.image : nil,
                 attachments: options.isPrivate ? old.attachments ?? [] : [])
         }
         if old.role == .listed, !companions.isEmpty {
             try await site.library.change { $0.noteHiddenByThemselves(among: companions) }
         }
-        if options.role != .listed { try await give(companions, audienceOf: options) }
+        if options.role != .listed { try await give(following, audienceOf: options) }
         if let file {
             let owner = old.account
             try await site.library.change { $0.uploads[file.id]?.account = owner }
@@ -147,7 +149,7 @@ extension Visit {
             records.save(withEarlierVersions: new)
         }
         guard options.changesAudience == true else { return .redirect(to: "/-/files/\(old.id)", .saved) }
-        if options.role == .listed { try await give(companions.filter { $0.role != .listed }, audienceOf: options) }
+        if options.role == .listed { try await give(following, audienceOf: options) }
         if options.isPrivate {
             try await hideImage(of: old.id)
             try await hideAttachments(of: old.id)
@@ -159,9 +161,10 @@ extension Visit {
     /// Verifies what another audience gets a copy of, before anything is changed.
     private func refuseIfDamaged(_ files: [Publication], image: String?, attachments: [String]) async throws {
         let all = site.library.records.publications
+        func ifPublic(_ id: String) -> Publication? { all[id].flatMap { $0.file.isPrivate ? nil : $0 } }
         var copied = files.map { ($0, "“\($0.name)”", "upload it with “Replace the file” on its page") }
-        if let image = image.flatMap({ all[$0] }) { copied.append((image, "The image", "replace or remove it")) }
-        copied += attachments.compactMap { all[$0] }.map { ($0, "An imported attachment", "import the show again") }
+        if let image = image.flatMap(ifPublic) { copied.append((image, "The image", "replace or remove it")) }
+        copied += attachments.compactMap(ifPublic).map { ($0, "An imported attachment", "import the show again") }
         for (file, subject, remedy) in copied where !file.isWithdrawn {
             guard try await !site.library.isIntact(file) else { continue }
             throw AdminError(
@@ -172,8 +175,7 @@ extension Visit {
     }
 
     private func give(_ companions: [Publication], audienceOf episode: PublishingOptions) async throws {
-        // A private one keeps its link.
-        for companion in companions where !(companion.file.isPrivate && episode.role != .listed) {
+        for companion in companions {
             var options = episode
             (options.name, options.replaces) = (companion.name, companion.id)
             _ = try await site.library.publish(site.library.open(companion), for: companion.account, with: options)

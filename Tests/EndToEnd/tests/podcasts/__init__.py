@@ -302,6 +302,12 @@ def damaged_original(scene: PodcastScene) -> None:
     scene.save(episode["page"], title="Lost", audience="private", removeImage="on")
     scene.expect("  without the image, it leaves the feed", own_episodes(scene, "Lost"), [])
 
+    scene.save(episode["page"], [("cover.png", image := shows.png())], "image", title="Lost", audience="private")
+    next(path for path in scene.node.data.glob("files/??/*") if path.read_bytes() == image).unlink()
+    scene.save(episode["page"], title="Lost", audience="draft")
+    reply = scene.owner.submit_files(episode["page"], title="Lost", audience="private")
+    scene.expect("an image that is private already needs no copy, and is no obstacle", reply.status, 303)
+
 
 def repaired_original(scene: PodcastScene) -> None:
     """The refusal has the damaged file fetched from a member, without waiting for a reader to find the damage."""
