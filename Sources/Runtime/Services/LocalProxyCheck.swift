@@ -36,9 +36,8 @@ struct LocalProxyCheck: Sendable {
             switch error {
             case .cancelled, .busy, .stopped, .unaffordable: return nil
             case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread,
-                .truncated,
-                .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .declined, .unreadable, .sourceTooShort,
-                .other:
+                .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .declined, .unreadable,
+                .sourceTooShort, .other:
                 return .nobody
             }
         }

@@ -165,8 +165,8 @@ public enum FetchFailure: Error, Hashable, Sendable {
         case .declined: self = .declined
         case .unaffordable: self = .unaffordable
         case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread, .truncated,
-            .answerTooLarge,
-            .tooManyRedirects, .notHTTP, .untrusted, .unreadable, .sourceTooShort, .cancelled, .busy, .stopped, .other:
+            .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .unreadable, .sourceTooShort, .cancelled, .busy,
+            .stopped, .other:
             self = .failed(error)
         }
     }
