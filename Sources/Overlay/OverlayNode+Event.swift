@@ -59,6 +59,8 @@ extension OverlayNode {
         case asked(Verified<PeerRequest>, from: NodeID, IncomingRequestID)
         case answered(CallID, Verified<PeerAnswer>)
         case failed(CallID, CallFailure)
+        /// The member's server has accepted the connection for the action `.prove`.
+        case connected(NodeID)
         /// The result of the action `.prove`.
         case proved(NodeID, DialBackResult.Outcome)
         /// The statement that the action `.sign` asked for, now signed.

@@ -57,9 +57,18 @@ extension OverlayNode {
         _ id: NodeID, unlessHeardSince moment: Instant, isDoubted: Bool = true, at now: Instant,
         into actions: inout [Action]
     ) {
+        guard let member = membership[id], member.condition == .alive else { return }
+        check(member, unlessHeardSince: moment, isDoubted: isDoubted, at: now, into: &actions)
+    }
+
+    mutating func check(
+        _ member: Member, unlessHeardSince moment: Instant, isDoubted: Bool, at now: Instant,
+        into actions: inout [Action]
+    ) {
         // A member that is stopping is not asked. Each missing answer would lengthen the pause before the next check,
         // so the member's return would be noticed late.
-        guard let member = membership[id], member.condition == .alive, !member.hasStopped else { return }
+        guard !member.hasStopped else { return }
+        let id = member.id
         proofs.want(member.card.value, at: now)
         let before = proofs.trustedUntil(id)
         proofs.check(id, unlessHeardSince: moment, isDoubted: isDoubted, at: now)

@@ -13,7 +13,8 @@ extension OverlayNode {
     static let nearerPatience = Duration.milliseconds(500)
     /// How long clients wait if no holder answers at present, or if this node knows only its own incomplete copy. In
     /// this time, a holder that has just stopped answering datagrams is asked again at least twice. So clients are not
-    /// refused because of a few lost datagrams.
+    /// refused because of a few lost datagrams. If the holder's server accepts a connection meanwhile, they wait for its
+    /// answer.
     static let silentPatience = Duration.seconds(1)
     /// The most holders of one file that are asked whether they still answer. The limit is a guess. Only popular files
     /// have more holders. The holders of such files answer other requests all the time, so they need not be asked.
@@ -30,6 +31,7 @@ extension OverlayNode {
         var held = AwaitedFile(file: file, isHere: isServedHere(file), isArriving: isArriving(file))
         if awaitedFiles.count < Self.heldFilesLimit, isWorthWaiting(&held, at: now) {
             awaitedFiles.append(held)
+            checkSilentHolders(of: file, at: now, into: &actions)
         } else {
             actions.append(.resolved(file, outcome))
         }
@@ -104,7 +106,7 @@ extension OverlayNode {
             case .unproven: break
             }
         }
-        if isAwaited, !isServed {
+        if !isServed, isAwaited || !holders(of: route, that: { proofs.isAboutToAnswer($0.id) }).isEmpty {
             held.until = nil
             return true
         }
@@ -149,6 +151,19 @@ extension OverlayNode {
         guard !proven.contains(where: { proofs.isAwaited($0) }) else { return }
         let doubted = proven.filter { !proofs.isTrusted($0, at: now) }
         checkRedirectTargets(at: Array(doubted.prefix(Self.holdersChecked)), for: .zero, at: now, into: &actions)
+    }
+
+    /// Missing datagrams do not show whether a holder is down or busy; a connection does. Each silence takes one check.
+    private mutating func checkSilentHolders(of file: FileID, at now: Instant, into actions: inout [Action]) {
+        guard let route = catalogue.route(of: file) else { return }
+        for id in holders(of: route, that: { $0.isSuspected || $0.isAlive && $0.isPassedOver }).prefix(
+            Self.holdersChecked)
+        {
+            guard let member = membership[id], let since = membership.passedOverSince(id) ?? member.silentSince else {
+                continue
+            }
+            check(member, unlessHeardSince: since, isDoubted: true, at: now, into: &actions)
+        }
     }
 }
 

@@ -189,6 +189,8 @@ public struct OverlayNode: Sendable {
         case .failed(let call, let failure):
             noteEnd(of: call, failure, at: now, into: &actions)
             failed(call, failure, at: now)
+        case .connected(let id):
+            proofs.noteConnection(to: id)
         case .proved(let id, let outcome):
             proved(id, outcome, at: now, into: &actions)
         case .signed(let draft):

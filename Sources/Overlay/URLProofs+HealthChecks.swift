@@ -31,6 +31,14 @@ extension URLProofs {
     /// Whether the member's URL does not answer, or another server answers there.
     func isSilent(_ id: NodeID) -> Bool { entries[id]?.silentSince != nil }
 
+    /// Whether the member's server has accepted the question under way, and has not failed the one before. A machine
+    /// that is down accepts no connection, so this one is probably just busy.
+    func isAboutToAnswer(_ id: NodeID) -> Bool {
+        entries[id].map { $0.isUnderWay && $0.isConnected && $0.failures == 0 } ?? false
+    }
+
+    mutating func noteConnection(to id: NodeID) { entries[id]?.isConnected = true }
+
     func silence(of id: NodeID) -> UnansweredURL? {
         entries[id].flatMap { entry in
             entry.silentSince.map { UnansweredURL(since: $0, leadsElsewhere: entry.leadsElsewhere) }

@@ -67,6 +67,8 @@ struct URLProofs: Sendable {
         /// from the first of these questions, which went to `url`.
         var minute: (from: Instant, count: Int, url: String)?
         var isUnderWay = false
+        /// Whether the server has accepted the connection for the last question.
+        var isConnected = false
         var isQueued = false
         var notBefore = Instant(nanoseconds: .min)
         /// Whether the URL was needed since it was last proven.
@@ -337,6 +339,7 @@ struct URLProofs: Sendable {
             guard let entry = entries[id] else { continue }
             entries[id]?.isQueued = false
             entries[id]?.isUnderWay = true
+            entries[id]?.isConnected = false
             entries[id]?.asked = (entry.url, now)
             // `askedPerMinute` does not apply to members that answer, because redirects may need frequent checks of
             // them.

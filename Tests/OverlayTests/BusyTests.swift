@@ -1,3 +1,4 @@
+import Catalogue
 import Membership
 import Primitives
 import Routing
@@ -72,6 +73,38 @@ import Testing
             #expect(network.clients[client]?.hasWaited == true, "seed \(seed)")
             if !isBack { #expect(network.now - asked < .milliseconds(1500), "seed \(seed)") }
         }
+    }
+
+    @Test(arguments: [DialBackResult.Outcome.answered, .silent], [true, false])
+    func `readers wait for the only holder while it is checked, if its server has accepted the connection`(
+        outcome: DialBackResult.Outcome, isConnected: Bool
+    ) throws {
+        var network = VirtualNetwork.settled(
+            4, seed: 1, conditions: VirtualNetworkSettings(pulse: .seconds(60)), share: { _ in .gigabytes(100) })
+        let file = network.post(.mebibytes(3), on: 1, replicas: 0)
+        #expect(silence(1, with: file, in: &network))
+        let (holder, asked) = (network.nodes[1].id, network.now)
+        var overlay = try #require(network.nodes[0].process?.overlay)
+        var checks = 0
+        /// Returns whether the readers get their answer.
+        func handle(_ event: OverlayNode.Event, after milliseconds: Int) -> Bool {
+            var actions: [OverlayNode.Action] = []
+            overlay.handle(event, at: asked + .milliseconds(milliseconds), into: &actions)
+            checks += actions.count { if case .prove(holder) = $0 { true } else { false } }
+            return actions.contains { if case .resolved(file, _) = $0 { true } else { false } }
+        }
+        #expect(!handle(.file(.wanted(file)), after: 0))
+        if isConnected { _ = handle(.connected(holder), after: 100) }
+        #expect(handle(.wake, after: 1000) == !isConnected)
+        guard isConnected else { return }
+        #expect(!handle(.wake, after: 2500) && !handle(.wake, after: 4500))
+        #expect(!handle(.proved(holder, outcome), after: 4600))
+        #expect(handle(.wake, after: 5600))
+        // Later readers do not wait for a server that has failed, and cause no check of one that has answered.
+        #expect(!handle(.file(.wanted(file)), after: 5700))
+        _ = handle(.connected(holder), after: 5800)
+        #expect(handle(.wake, after: 6700))
+        #expect(checks == (outcome == .answered ? 1 : 2))
     }
 
     @Test func `who waits for a silent holder is served at once when the file is whole here`() {

@@ -61,7 +61,8 @@ struct HolderHealthCheck: Sendable {
     private var credit = ByteCount(HolderHealthCheck.probeSize.bytes * Int64(HolderHealthCheck.loan))
     private var busyUntil: Instant
     private var pause = HolderHealthCheck.firstPause
-    private var lastBegun: Instant
+    /// When the last regular probe was sent.
+    private(set) var lastBegun: Instant
     var sentDatagrams = SentDatagrams()
     private var roundTrips = RoundTrips()
     /// Whether the member has answered a probe before. The first answer can include the handshake between the two
@@ -182,9 +183,12 @@ struct HolderHealthCheck: Sendable {
 extension MembershipProtocol {
     /// Whether this node has stopped redirecting clients to this member, because the member does not answer the probes
     /// of its health check. The votes of other members do not affect the result.
-    public func isPassedOver(_ id: NodeID) -> Bool {
-        guard let place = position(ofHealthCheck: id.short) else { return false }
-        return healthChecks[place].isPassedOver
+    public func isPassedOver(_ id: NodeID) -> Bool { passedOverSince(id) != nil }
+
+    /// When the first of the unanswered probes was sent; nil unless the member is passed over.
+    public func passedOverSince(_ id: NodeID) -> Instant? {
+        guard let place = position(ofHealthCheck: id.short), healthChecks[place].isPassedOver else { return nil }
+        return healthChecks[place].lastBegun
     }
 
     private func position(ofHealthCheck member: ShortID) -> Int? {

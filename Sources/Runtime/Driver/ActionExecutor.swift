@@ -158,7 +158,7 @@ struct ActionExecutor: Sendable {
     private func prove(_ member: NodeID) {
         guard let card = statementVerifier.card(of: member) else { return inbox.post(.proved(member, .untried)) }
         Task { [client, inbox, memberURLs] in
-            let (outcome, secure, further) = await client.proveWithURLs(card)
+            let (outcome, secure, further) = await client.proveWithURLs(card) { inbox.post(.connected(member)) }
             inbox.post(.proved(member, outcome))
             guard outcome == .answered else { return }
             await memberURLs.follow(secure: secure, further: further, of: card)

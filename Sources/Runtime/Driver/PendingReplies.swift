@@ -19,10 +19,15 @@ final class PendingReplies<Key: Hashable & Sendable, Value: Sendable>: Sendable 
 
     /// Waits until `fulfil` provides a value for `key`. Returns nil after `limit`, or if the task is cancelled. Calls
     /// `start` once the caller is registered, so that the value cannot come too early.
-    func value(for key: Key, within limit: Duration, start: () -> Void) async -> Value? {
+    /// - Parameter extra: how much longer to wait; it is asked when `limit` has passed.
+    func value(
+        for key: Key, within limit: Duration, plus extra: @escaping @Sendable () -> Duration = { .zero },
+        start: () -> Void
+    ) async -> Value? {
         let number = newNumber()
         let timer = Task {
-            guard (try? await Task.sleep(for: limit)) != nil else { return }
+            try await Task.sleep(for: limit)
+            try await Task.sleep(for: extra())
             giveUp(key, number)
         }
         defer { timer.cancel() }

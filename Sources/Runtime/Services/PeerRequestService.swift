@@ -37,6 +37,8 @@ struct PeerRequestService: EdgeBackend {
     /// The time limit for looking up a file's holders. Most people wait this long for a page before they suspect a
     /// fault.
     static let resolutionLimit = Duration.seconds(3)
+    /// How much longer readers wait if the file is known. In this time, a slow holder answers its check or fails it.
+    private static let slowHolderPatience = Duration.seconds(5)
     /// If a look-up takes too long, the client is told to ask again after this pause. The overlay may be busy, or the
     /// trackers (the nodes that list a file's holders) may be slow.
     static let resolutionPause = Duration.seconds(2)
@@ -111,8 +113,10 @@ struct PeerRequestService: EdgeBackend {
     }
 
     private func lookUp(_ file: FileID) async -> LookUpOutcome {
-        await resolutions.value(for: file, within: Self.resolutionLimit) { inbox.post(.file(.wanted(file))) }
-            ?? .postponed(Self.resolutionPause)
+        await resolutions.value(
+            for: file, within: Self.resolutionLimit,
+            plus: { routing.file(file) == nil ? .zero : Self.slowHolderPatience },
+            start: { inbox.post(.file(.wanted(file))) }) ?? .postponed(Self.resolutionPause)
     }
 
     func redirecting(to holders: [NodeID], _ size: ByteCount) {

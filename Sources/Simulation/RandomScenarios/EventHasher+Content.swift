@@ -250,6 +250,7 @@ extension WireWriter {
             write(request.value)
         case .answered(let call, let answer): tag(12, call.number) { $0.write(answer.value) }
         case .failed(let call, let failure): tag(13, call.number) { $0.write(told: failure) }
+        case .connected: preconditionFailure("simulated servers answer as soon as they are reached")
         case .proved(let member, let outcome): tag(14, member.short.word) { $0.write(outcome.rawValue) }
         case .signed(let draft): tag(15) { $0.write(draft.value) }
         case .admitted(let card, let news, let certificates):

@@ -41,6 +41,8 @@ public struct HTTPClientRequest: Sendable {
     /// Charges the allowance for the bytes that this node sends in the exchange, including packet headers. Nil if the
     /// exchange is not charged.
     var metering: RequestMetering?
+    /// Called on the client's thread when there is a connection to the server, before the request is sent.
+    var connected: (@Sendable () -> Void)?
 
     /// An average speed, and the time over which it is measured.
     public struct Pace: Hashable, Sendable {

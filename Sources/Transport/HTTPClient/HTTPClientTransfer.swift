@@ -150,7 +150,7 @@ final class HTTPClientTransfer {
         setCallback(CURLOPT_WRITEFUNCTION) { bytes, size, count, context in
             HTTPClientTransfer.from(context).received(UnsafeRawBufferPointer(start: bytes, count: size * count))
         }
-        if request.refusesPrivate || request.metering != nil { prepareConnection(context) }
+        if request.refusesPrivate || request.metering != nil || request.connected != nil { prepareConnection(context) }
         try prepareBody(request, context)
         try prepareFields(request)
     }
@@ -203,6 +203,7 @@ final class HTTPClientTransfer {
         if let metering = order.request.metering {
             connection = connections.take(from: localPort, to: Endpoint(address: address, port: port), for: metering)
         }
+        order.request.connected?()
         return true
     }
 

@@ -63,7 +63,8 @@ public struct PeerClient: Sendable {
     }
 
     private func call(
-        _ request: PeerRequest, to member: NodeID, at url: String, address: IPAddress? = nil
+        _ request: PeerRequest, to member: NodeID, at url: String, address: IPAddress? = nil,
+        connected: (@Sendable () -> Void)? = nil
     ) async -> Result<VerifiedAnswer, CallFailure> {
         guard let kind = PeerRequestKind(rawValue: request.name) else { preconditionFailure("each request has a kind") }
         let body = request.wireBytes
@@ -71,7 +72,7 @@ public struct PeerClient: Sendable {
             let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count))
         else { return .failure(.untried) }
         let result = await post(body, as: kind, to: member, at: url, paying: traffic) {
-            ($0.address, $0.opensConnection) = (address, kind == .prove)
+            ($0.address, $0.opensConnection, $0.connected) = (address, kind == .prove, connected)
         }
         return result.mapError(CallFailure.init).flatMap { answer in
             guard answer.status == 200 else { return .failure(CallFailure(status: answer.status)) }
@@ -119,10 +120,11 @@ public struct PeerClient: Sendable {
     }
 
     /// Like `prove`, but also returns the other URLs that the member claims to have. These are not checked yet.
-    public func proveWithURLs(_ card: ContactCard) async -> (
+    /// - Parameter connected: called when the server has accepted the connection.
+    public func proveWithURLs(_ card: ContactCard, connected: (@Sendable () -> Void)? = nil) async -> (
         outcome: DialBackResult.Outcome, secure: String?, further: [String]
     ) {
-        let (outcome, head) = await prove(card.nodeID, claiming: card.url, at: card.url)
+        let (outcome, head) = await prove(card.nodeID, claiming: card.url, at: card.url, connected: connected)
         func urls(in field: String) -> [String] {
             (head?.fields.value(of: field) ?? "").split(separator: " ").prefix(PeerProtocol.furtherURLLimit).map(
                 String.init
@@ -141,12 +143,13 @@ public struct PeerClient: Sendable {
     }
 
     func prove(
-        _ member: NodeID, claiming ownURL: String, at url: String, address: IPAddress? = nil
+        _ member: NodeID, claiming ownURL: String, at url: String, address: IPAddress? = nil,
+        connected: (@Sendable () -> Void)? = nil
     ) async -> (outcome: DialBackResult.Outcome, head: AnswerHead?) {
         guard let own = statementVerifier.card(of: identity.nodeID) else { return (.untried, nil) }
         var random = SystemRandomNumberGenerator()
         let nonce = Bytes32(random.next(), random.next(), random.next(), random.next())
-        switch await call(.prove(nonce: nonce, by: own), to: member, at: url, address: address) {
+        switch await call(.prove(nonce: nonce, by: own), to: member, at: url, address: address, connected: connected) {
         case .success(let answer):
             guard case .proof(let proof) = answer.content.value, proof.node == member, proof.nonce == nonce,
                 proof.url == ownURL

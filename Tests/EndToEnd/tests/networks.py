@@ -1,9 +1,12 @@
 """Nodes ask to join a network, a founder moves into another one, and lists are changed."""
 
 import re
+import signal
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from harness import shows
 from harness.figures import Figures
@@ -15,6 +18,8 @@ from harness.visitors import account
 from tests.recovery import SmallNode, erase, restore, start
 
 TIMEOUT = 90
+# For so many seconds after a holder's answer, readers are sent there without a check.
+TRUST = 10
 MARKUP = '<script>alert("hi")</script> & $(id)'
 
 
@@ -188,4 +193,36 @@ def new_addresses(scene: Scene) -> None:
     until(TIMEOUT, lambda: offered(nodes[1]) == {"again.mp3"}, "they work together again")
 
 
-SCENES = separate(setup, named(asking, declining, moving, lists, new_addresses))
+class CalmNode(SmallNode):
+    """A stall of 3.5 seconds makes members suspect it, but not vote against it."""
+
+    pulse = "3s"
+
+
+def stalled_holder(scene: Scene) -> None:
+    """The only holder of a file stands still for some seconds, as on a machine that is swapping."""
+    anna, ben = scene.network("anna", "ben", kind=CalmNode)
+    link, content = scene.post(ben, "talk.mp3", "--wait", "--replicas=0", seconds=60)
+    link = anna.url + urlsplit(link).path
+
+    def read_during_stall() -> set[str | int]:
+        readings = []
+        ben.process.send_signal(signal.SIGSTOP)
+        try:
+            for _ in range(7):
+                readings.append(Reading(link))
+                time.sleep(0.5)
+        finally:
+            ben.process.send_signal(signal.SIGCONT)
+        return {each.finish().outcome(content) for each in readings}
+
+    until(TIMEOUT, lambda: Reading(link).finish().outcome(content) == "right", "the other member knows the file")
+    time.sleep(TRUST)
+    scene.expect("the readers of an idle holder", read_during_stall(), {"right"})
+    for _ in range(20):
+        Reading(link).finish()
+        time.sleep(0.1)
+    scene.expect("the readers of a busy holder", read_during_stall(), {"right"})
+
+
+SCENES = separate(setup, named(asking, declining, moving, lists, new_addresses, stalled_holder))
