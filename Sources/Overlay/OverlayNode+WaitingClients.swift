@@ -106,11 +106,13 @@ extension OverlayNode {
             case .unproven: break
             }
         }
-        if !isServed, isAwaited || !holders(of: route, that: { proofs.isAboutToAnswer($0.id) }).isEmpty {
+        let isSlow = !isServed && !holders(of: route, that: { proofs.isAboutToAnswer($0.id) }).isEmpty
+        held.hadSlowHolder = held.hadSlowHolder || isSlow
+        if isSlow || isAwaited && !isServed {
             held.until = nil
             return true
         }
-        guard isAwaited || !isServed && (isSilent || held.isArriving) else { return false }
+        guard isAwaited || !isServed && (isSilent || held.hadSlowHolder || held.isArriving) else { return false }
         let end = held.until ?? now + (isServed ? Self.nearerPatience : Self.silentPatience)
         held.until = end
         return now < end
@@ -175,6 +177,9 @@ struct AwaitedFile: Sendable {
     /// Whether this node is making a copy. If the copy has just begun, a tracker will soon tell this node of the other
     /// holders.
     var isArriving: Bool
+    /// Whether clients have waited for a holder's late answer. If it has been voted dead meanwhile, it counts as alive only
+    /// with its next datagram, which may come a moment after that answer.
+    var hadSlowHolder = false
     /// The time until which clients wait for holders that may be nearer, or that do not answer at present. Nil while no
     /// holder can serve the file yet, but a check of one is pending. Clients then wait for the result of that check.
     var until: Instant?

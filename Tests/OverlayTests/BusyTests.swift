@@ -107,6 +107,38 @@ import Testing
         #expect(checks == (outcome == .answered ? 1 : 2))
     }
 
+    @Test func `readers give a slow holder that has been voted dead a second to come back`() throws {
+        var network = VirtualNetwork.settled(
+            2, seed: 1, conditions: VirtualNetworkSettings(pulse: .seconds(1)), share: { _ in .gigabytes(100) })
+        let (file, holder) = (network.post(.mebibytes(3), on: 1, replicas: 0), network.nodes[1].id)
+        network.run(for: .seconds(30))
+        var (overlay, now) = (try #require(network.nodes[0].process?.overlay), network.now)
+        var isResolved = false
+        func handle(_ event: OverlayNode.Event) {
+            var actions: [OverlayNode.Action] = []
+            overlay.handle(event, at: now, into: &actions)
+            for action in actions {
+                if case .sign(let draft) = action { handle(.signed(draft.signed)) }
+                if case .resolved = action { isResolved = true }
+            }
+        }
+        func wait(tenths: Int) {
+            for _ in 0..<tenths {
+                now = now + .milliseconds(100)
+                handle(.wake)
+            }
+        }
+        handle(.file(.wanted(file)))
+        handle(.connected(holder))
+        wait(tenths: 45)
+        #expect(overlay.membership[holder]?.condition == .dead)
+        handle(.proved(holder, .answered))
+        wait(tenths: 9)
+        #expect(!isResolved)
+        wait(tenths: 1)
+        #expect(isResolved)
+    }
+
     @Test func `who waits for a silent holder is served at once when the file is whole here`() {
         for seed in UInt64(1)...3 {
             var network = VirtualNetwork.settled(
