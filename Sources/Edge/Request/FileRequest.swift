@@ -150,9 +150,10 @@ extension ReaderDownload {
             userAgent: head.only("user-agent").map(head.text) ?? "")
         name = request.isForWebSeed ? request.link.nameOfSeededFile : request.link.name
         (account, path) = (request.resource.account, request.resource.path)
-        isLikeAudit =
-            PeerClient.isLikeAudit(bytes, userAgent: userAgent) && head.queryValue("via") != nil
-            && head.value(of: "range")?.last?.isNumber == true
+        isLikeCheck =
+            request.isLinkCheck
+            || PeerClient.isLikeAudit(bytes, userAgent: userAgent) && head.queryValue("via") != nil
+                && head.value(of: "range")?.last?.isNumber == true
         if request.isForWebSeed || head.queryValue("part") != nil || isLaterPart { extent = .part }
         if head.queryValue("finished") != nil { extent = .lastPart }
     }

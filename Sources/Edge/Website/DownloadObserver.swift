@@ -42,8 +42,8 @@ public struct ReaderDownload: Sendable {
     public var name: [UInt8] = []
     public var account: String?
     public var extent = Extent.unknown
-    /// Whether the request looks like a member's audit, which statistics leave out.
-    public var isLikeAudit = false
+    /// Whether the request looks like a member's audit or check of links, which statistics leave out.
+    public var isLikeCheck = false
     /// Set if the reader has asked for a path of a tree or a source.
     public var path: PathFile?
     /// Nil if this node sends the bytes.

@@ -55,7 +55,7 @@ struct DownloadCounter {
         if !accountLinks.contains(id) { id = download.file.id }
         let row = Row(
             file: id, publisher: download.file.publisher, day: today, country: country, mirror: download.mirror)
-        guard sent > 0, !download.isLikeAudit, pending.count < Self.pendingLimit || pending[row] != nil else { return }
+        guard sent > 0, !download.isLikeCheck, pending.count < Self.pendingLimit || pending[row] != nil else { return }
 
         var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
         if !UserAgent(download.userAgent).isRobot {

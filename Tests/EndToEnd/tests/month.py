@@ -16,6 +16,7 @@ from harness.figures import Broken, Figures
 from harness.geography import CountryTable
 from harness.mail import mailbox
 from harness.network import Asker, Folder, Network, Node, Plan, until
+from harness.source_scene import Reading
 from harness.visitors import Visitor, account
 
 PLANS = [Plan("attic", "DE", "1GB/month"), Plan("=friend", "US", "unlimited")]
@@ -59,6 +60,8 @@ def read(network: Network, node: Node, link: str, count: int) -> None:
 
 def savings(network: Network, owner: Visitor, link: str, figures: Figures) -> None:
     node, friend = network.nodes
+    check = Reading(f"{friend.url}{urlsplit(link).path.rpartition('/')[0]}/check?direct&part", {"Range": "bytes=0-131071"})
+    figures.expect("a member's check of links, which is no reader, gets its bytes", len(check.finish().body), 131072)
     read(network, node, link, 1)
     read(network, friend, link, 3)
     sentence = "Other nodes sent 75 % of your downloads this month, and saved you 12"
