@@ -74,6 +74,8 @@ enum HolderAttacks {
                 }
             }
             if let asker = signer(of: request) { asked(asker) }
+            // A sample of its line that broke off would keep readers from the liar in the later attacks.
+            guard !request.target.hasSuffix("?sample") else { return .whole(status: 503, body: []) }
             let wanted = range(request.fields["range"], file.bytes.count)
             // Audits come at random times. One that failed would make all nodes shun the liar in the later attacks.
             let isAudit = PeerClient.isLikeAudit(0..<Int64(wanted.count), userAgent: request.fields["user-agent"] ?? "")
@@ -110,7 +112,9 @@ enum HolderAttacks {
             }
             #expect(try await stage.isServed(link, file.source))
             #expect(try await stage.isFetched(link, file.source))
-            let asked = stage.mallory.server.requests.count { $0.hasPrefix("GET /f/\(file.id)/") }
+            let asked = stage.mallory.server.requests.count {
+                $0.hasPrefix("GET /f/\(file.id)/") && !$0.contains("?sample")
+            }
             #expect(asked > 0)
             try await stage.mallory.announce(file, .gone, to: stage.targets)
             return "three copies, right, after \(took.components.seconds) s; asked the liar \(asked) times"
