@@ -155,7 +155,8 @@ extension OverlayNode {
         checkRedirectTargets(at: Array(doubted.prefix(Self.holdersChecked)), for: .zero, at: now, into: &actions)
     }
 
-    /// Missing datagrams do not show whether a holder is down or busy; a connection does. Each silence takes one check.
+    /// Missing datagrams do not show whether a holder is down or busy; a connection does. A holder that has answered
+    /// since they went missing is not asked again.
     private mutating func checkSilentHolders(of file: FileID, at now: Instant, into actions: inout [Action]) {
         guard let route = catalogue.route(of: file) else { return }
         for id in holders(of: route, that: { $0.isSuspected || $0.isAlive && $0.isPassedOver }).prefix(
