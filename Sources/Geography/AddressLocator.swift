@@ -4,8 +4,8 @@ import Synchronization
 
 /// Where to look for location data.
 public enum GeoSource: Equatable, Sendable {
-    /// The first of these that exists: a `*.mmdb` in the data directory, a `*.mmdb` in the system's GeoIP folders, the
-    /// country tables of Debian's `tor-geoipdb`. If none of them exists, no address has a place.
+    /// The first of these that exists: a `*.mmdb` in the data directory, a `*.mmdb` in the system's GeoIP folders,
+    /// country tables in the data directory or in the system. If none of them exists, no address has a place.
     case auto(dataDirectory: String)
     /// A `*.mmdb`, a country table, or a folder with the tables `geoip` and `geoip6`.
     case path(String)
@@ -48,15 +48,16 @@ public final class AddressLocator: Sendable {
         "/usr/share/GeoIP", "/var/lib/GeoIP", "/usr/local/share/GeoIP", "/usr/local/var/GeoIP",
         "/opt/homebrew/var/GeoIP",
     ]
-    /// Where Debian's `tor-geoipdb` puts the country tables.
-    public static let tableFolders = ["/usr/share/tor"]
+    /// Where Debian's `tor-geoipdb` and Potluck's package put the country tables. The former come first, because they
+    /// are updated with the system.
+    public static let tableFolders = ["/usr/share/tor", "/usr/share/potluck"]
 
     /// Opens the source that the operator named, and throws if it is not usable. With `auto`, skips unusable files. If
     /// all are unusable, `place` always returns nil.
     public convenience init(_ source: GeoSource) throws(GeographyError) {
         switch source {
         case .auto(let directory):
-            self.init(searching: [directory] + Self.systemFolders, tables: Self.tableFolders)
+            self.init(searching: [directory] + Self.systemFolders, tables: [directory] + Self.tableFolders)
         case .path(let path):
             let origin = Origin.path(path)
             let files = origin.files
@@ -83,7 +84,7 @@ public final class AddressLocator: Sendable {
     public var skipped: [String] { current.skipped }
 
     /// A sentence that says what is wrong with the location files and what to do; nil if nothing is wrong.
-    public var problem: String? { state.withLock { $0.refusal ?? $0.loaded.source.damaged.first?.sentence } }
+    public var problem: String? { state.withLock { $0.refusal ?? $0.loaded.source.problem } }
 
     /// The place of an address; nil for private addresses, and for those that the source does not know.
     public func place(of address: IPAddress) -> Place? { state.withLock { $0.loaded }.place(of: address) }

@@ -27,6 +27,13 @@ struct LocationData: Sendable {
 
     var isNothing: Bool { if case .nothing = contents { true } else { false } }
 
+    var problem: String? {
+        let lack =
+            "This node does not know where its readers are, and may send them to distant nodes, because it has found no "
+            + "tables of countries: install Potluck's package again, or put a MaxMind file (*.mmdb) into the data directory."
+        return damaged.first?.sentence ?? (isNothing ? lack : nil)
+    }
+
     /// Tables for a trial network may give places to the ranges for documentation.
     private static let examples = ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32"].compactMap {
         AddressRange($0)

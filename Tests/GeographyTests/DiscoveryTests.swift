@@ -69,6 +69,18 @@ struct DiscoveryTests {
     @Test func `nothing is found where nothing is`() {
         #expect(locator.source == "nothing: install tor-geoipdb, or name a *.mmdb with --geo")
         #expect(locator.skipped == [])
+        #expect(locator.problem?.hasPrefix("This node does not know where its readers are") == true)
+    }
+
+    @Test(
+        .enabled(
+            if: AddressLocator(searching: AddressLocator.systemFolders, tables: []).source.hasPrefix("nothing"),
+            "this machine has a location database, which comes before all tables"))
+    func `tables in the data directory come before those of the system`() throws {
+        try data.write("84281088,84281343,JP\n", to: "geoip")
+        let locator = try AddressLocator(.auto(dataDirectory: data.path))
+        #expect(locator.country(of: address("5.6.7.8")) == "JP")
+        #expect(locator.problem == nil)
     }
 
     @Test func `a table file may be named itself`() throws {

@@ -53,7 +53,7 @@ public struct Alert: Codable, Hashable, Sendable {
         case proxyPaths
         /// A proxy stores whole files before its clients have read them.
         case proxyBuffering
-        /// The location data for IP addresses cannot be read.
+        /// The location data for IP addresses is missing or cannot be read, or does not have this node's address.
         case locations
         /// A setting is so small that its unit is probably missing.
         case settings
@@ -157,7 +157,7 @@ extension Alert.Kind {
         case .proxyPaths: "The proxy no longer changes paths."
         case .proxyBuffering: "The proxy no longer buffers whole files."
         case .settings: "The settings are in order again."
-        case .locations: "The location data for IP addresses can be read again."
+        case .locations: "This node knows again where it and its readers are."
         case .certificate: "There is a valid certificate for https."
         case .networkNameCertificate: "There is a valid certificate for the network's name."
         case .earlierCertificate: "There is a valid certificate for the node's earlier host."

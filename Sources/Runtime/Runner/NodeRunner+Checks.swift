@@ -20,7 +20,7 @@ extension NodeRunner {
                 settings: settings, locator: locator, card: card, statementVerifier: statementVerifier,
                 cardUpdater: cardUpdater, alerts: alerts, logger: logger),
             network.bill,
-            LocationDatabaseReloader(locator: locator, alerts: alerts),
+            LocationDatabaseReloader(locator: locator, card: card, settings: settings, alerts: alerts),
             FileIntegrityScan(
                 fileStore: fileStore, folder: folder, writeQueue: writeQueue, own: identity.nodeID
             ) { [inbox] file in await inbox.ask { $0.catalogue.pieces(of: file)?.isFull ?? false } ?? false },

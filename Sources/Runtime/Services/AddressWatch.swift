@@ -8,7 +8,7 @@ import Transport
 
 /// Sends members a new contact card when the addresses of this machine or of its host name change. Addresses change
 /// when a provider or router assigns new ones. If the node was started without a network connection or a name server,
-/// its addresses become known only while it runs.
+/// its addresses become known only while it runs. New location data can change its place.
 struct AddressWatch: Service {
     let settings: Settings
     let locator: AddressLocator
@@ -44,7 +44,8 @@ struct AddressWatch: Service {
             return isProvisional ? Self.shortPause : Self.pause
         }
         let own = statementVerifier.card(of: card.identity.nodeID)
-        guard isProvisional || own?.url != found.url || own?.endpoints != found.endpoints else {
+        let place = settings.location ?? locator.place(of: found)
+        guard isProvisional || own?.url != found.url || own?.endpoints != found.endpoints || card.place != place else {
             last = nil
             return Self.pause
         }
@@ -52,12 +53,12 @@ struct AddressWatch: Service {
             last = found
             return Self.shortPause
         }
-        card.move(to: found, in: settings.location ?? locator.place(of: found))
+        card.move(to: found, in: place)
         // If this fails, members keep the old card, and the next check tries again.
         guard await cardUpdater.renew() != nil else { return Self.shortPause }
         alerts.clear(.address)
         logger.notice(
-            "This node's address has changed; the members are told.",
+            "This node's address or place has changed; the members are told.",
             metadata: [
                 "url": "\(found.url)", "datagrams": "\(found.endpoints.map(\.description).joined(separator: " "))",
             ])
