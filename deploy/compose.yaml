@@ -1,7 +1,7 @@
 # Fill in the variables, and run `docker compose up --detach`. See manual/containers.md.
 services:
   potluck:
-    image: localhost/potluck:0.5.0
+    image: localhost/potluck:0.6.0
     container_name: potluck
     environment:
       # A friend's invite, or a link of the publisher whom you want to support. With neither, the node founds a network.

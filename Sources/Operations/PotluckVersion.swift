@@ -1,4 +1,4 @@
 /// The version of Potluck.
 public enum PotluckVersion {
-    public static let version = "0.5.0"
+    public static let version = "0.6.0"
 }

@@ -22,7 +22,7 @@ from schedule import Schedule
 
 LOGS = Path(".build/test-logs")
 SCENES = LOGS / "scenes.txt"
-RELEASED = "../shared/released/00f89fc2/node.xz"
+RELEASED = "../shared/released/90eb9d10/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 SCENARIO_PARTS = 8
 SENSITIVE_SCENES = {
