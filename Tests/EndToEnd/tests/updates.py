@@ -1,22 +1,26 @@
-"""Data of format 4, which version 0.4.0 has made: a publisher, a member with its vault and its names, and a supporter.
+"""Data of the formats 4 and 5, which the versions 0.4.0 and 0.5.0 have made: a publisher, a member with its vault and its
+names, and a supporter.
 
-In Tests/EndToEnd, `python3 -B -m tests.updates` makes the archive anew (as root).
+In Tests/EndToEnd, `python3 -B -m tests.updates <format>` makes an archive anew (as root).
 """
 
 import json
 import shlex
+import sys
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 from harness.claim_scene import Site, target
 from harness.fast_clock import FastClock
 from harness.figures import Broken, Figures
+from harness.installation import Need
 from harness.mirrors import Mirror
 from harness.network import ROOT, Folder, Node, Plan, until
 from harness.releases import Release
-from harness.scenes import named, separate
+from harness.scenes import Part, ScenePlan, separate
 from harness.source_scene import Reading, write
 from harness.tools import output
 from harness.visitors import PASSWORD, Visitor, account
@@ -24,7 +28,9 @@ from harness.wire import own_loopback
 from tests.recovery import TIMEOUT, SmallNode, erase, restore, start, wait_until_saved
 from tests.supporters import download, file_id, held, supporter_of
 
-ARCHIVE = ROOT / "Tests/Released/format-4.tar.gz"
+RELEASES = {4: Release.V0_4, 5: Release.V0_5}
+# Since format 5, a publisher can block readers.
+BLOCKED = "198.51.100.0/24"
 # The nodes have signed their addresses, so they keep them, in a network namespace.
 PORTS = {"anna": 8081, "ben": 8082, "carl": 8083}
 NETWORK_NAME = "cdn.friends.example"
@@ -34,6 +40,10 @@ FILES = {
     "episode.mp3": ["--as", "show/latest.mp3", "--title", "Grüße"], "app.tgz": ["--as", "project/1.0/app.tgz"],
 }  # fmt: skip
 PATHS = {"/show/latest.mp3": "episode.mp3", "/project/1.0/app.tgz": "app.tgz"}
+
+
+def archive(number: int) -> Path:
+    return ROOT / f"Tests/Released/format-{number}.tar.gz"
 
 
 def content(name: str) -> bytes:
@@ -62,8 +72,8 @@ def is_served_by(node: SmallNode, link: str, name: str) -> bool:
 class Scene:
     """Its clocks show an hour after the archive was made, so that the outcome does not depend on today's date."""
 
-    def __init__(self, program: str, nodes: list[SmallNode], root: Path, figures: Figures) -> None:
-        self.nodes, self.root, self.expect = nodes, root, figures.expect
+    def __init__(self, number: int, program: str, nodes: list[SmallNode], root: Path, figures: Figures) -> None:
+        self.format, self.nodes, self.root, self.expect = number, nodes, root, figures.expect
         self.record = json.loads((root / "record.json").read_text())
         self.clock = FastClock(root, speed=1).after(self.record["time"] + 3600 - time.time())
         self.program = self.with_clock(program, "new")
@@ -96,6 +106,7 @@ class Scene:
         self.expect("  the password", Visitor(anna).submit("/-/sign-in", name="show", password=PASSWORD).status, 303)
         self.expect("  the identity and the key", (anna.ask("status")["id"], anna.succeed("recovery-key")), (record["id"], record["key"]))
         self.expect("  the supporter's account", supporter_of(anna).get("terms", {}).get("account"), "show")
+        self.expect("  the block", BLOCKED in anna.succeed("block", "--list"), self.format >= 5)
 
     def expect_cooperation(self, name: str) -> None:
         anna, ben, carl = self.nodes
@@ -107,10 +118,10 @@ class Scene:
 
 
 @contextmanager
-def setup(program: str, folder: Folder, figures: Figures) -> Iterator[Scene]:
-    output("tar", "-xpzf", ARCHIVE, "-C", folder.path)
+def setup(number: int, program: str, folder: Folder, figures: Figures) -> Iterator[Scene]:
+    output("tar", "-xpzf", archive(number), "-C", folder.path)
     with three_nodes(program, folder.path) as nodes:
-        yield Scene(program, nodes, folder.path, figures)
+        yield Scene(number, program, nodes, folder.path, figures)
 
 
 def directories(scene: Scene) -> None:
@@ -169,7 +180,7 @@ def backup(scene: Scene) -> None:
 
 def beside_release(scene: Scene, old: list[SmallNode]) -> None:
     for node in old:
-        node.program = scene.with_clock(Release.V0_4.program(), "old")
+        node.program = scene.with_clock(RELEASES[scene.format].program(), "old")
     for node in reversed(scene.nodes):
         start(node)
     scene.expect_publisher("the publisher")
@@ -189,15 +200,19 @@ def publisher_last(scene: Scene) -> None:
     beside_release(scene, scene.nodes[:1])
 
 
+def scenes(number: int, parts: list[Part], *needs: Need) -> list[ScenePlan]:
+    return separate(partial(setup, number), {f"{part.__name__}_{number}": part for part in parts}, "gcc", "iproute2", *needs)
+
+
 SCENES = [
-    *separate(setup, named(directories, vault, backup), "gcc", "iproute2"),
-    *separate(setup, named(mirror_while_away), "gcc", "iproute2", "nginx"),
-    *separate(setup, named(publisher_first, publisher_last), "gcc", "iproute2", Release.V0_4.program),
+    *(scene for number in RELEASES for scene in scenes(number, [mirror_while_away], "nginx")),
+    *(scene for number in RELEASES for scene in scenes(number, [directories, vault, backup])),
+    *(scene for number, release in RELEASES.items() for scene in scenes(number, [publisher_first, publisher_last], release.program)),
 ]
 
 
-def make_archive(root: Path) -> None:
-    with three_nodes(Release.V0_4.program(), root) as (anna, ben, carl):
+def make_archive(number: int, root: Path) -> None:
+    with three_nodes(RELEASES[number].program(), root) as (anna, ben, carl):
         for node in anna, ben:
             node.succeed("init", *node.settings, "--network-name", NETWORK_NAME, "--no-certificate", "--replicas", "1")
             start(node)
@@ -208,6 +223,8 @@ def make_archive(root: Path) -> None:
             (root / name).write_bytes(content(name))
             links[name] = target(anna.ask("post", "--wait", *options, str(root / name))[0]["link"])
         anna.succeed("unpost", "withdrawn.bin")
+        if number >= 5:
+            anna.succeed("block", BLOCKED)
         carl.start("join", anna.succeed("invite", "--supporter", "--account", "show"), *carl.settings)
         until(TIMEOUT, lambda: is_served_by(carl, anna.url + links["episode.mp3"], "episode.mp3"), "the supporter serves")
         until(TIMEOUT, lambda: all(by_network_name(ben, path).status == 200 for path in PATHS), "the member has the names")
@@ -217,9 +234,9 @@ def make_archive(root: Path) -> None:
         anna.succeed("backup", str(root / "backup.tar"))
         anna.kill()
     (root / "record.json").write_text(json.dumps(record | {"time": time.time()}, indent=1))
-    output("tar", "-czf", ARCHIVE, "-C", root, "--exclude=node.sock", *PORTS, "backup.tar", "record.json")
+    output("tar", "-czf", archive(number), "-C", root, "--exclude=node.sock", *PORTS, "backup.tar", "record.json")
 
 
 if __name__ == "__main__":
-    with Folder("format-4") as made:
-        make_archive(made.path)
+    with Folder("format") as made:
+        make_archive(int(sys.argv[1]), made.path)
