@@ -39,9 +39,9 @@ class Authority:
 
 class Pebble:
     """Let's Encrypt's authority for tests, which checks hosts as Let's Encrypt does. `inside` runs a program where it
-    has an address; `names` is the address of its name server."""
+    has an address; `names` is the address of its name server, if it is not to use the system's names."""
 
-    def __init__(self, folder: Path, inside: list[str], address: str, names: str) -> None:
+    def __init__(self, folder: Path, inside: list[str], address: str, names: str | None = None) -> None:
         self.folder = folder
         self.inside = inside
         self.address = address
@@ -67,7 +67,7 @@ class Pebble:
         variables = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"}
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(
-                [*self.inside, "pebble", "-config", file, "-dnsserver", f"{self.names}:53"],
+                [*self.inside, "pebble", "-config", file, *(["-dnsserver", f"{self.names}:53"] if self.names else [])],
                 env=ENVIRONMENT | variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             )  # fmt: skip
         until(10, self.answers, "the authority answers")

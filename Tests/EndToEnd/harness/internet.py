@@ -1,5 +1,5 @@
 """A small internet on three continents, with delay, loss, line speeds, CUBIC, NAT, firewalls, names and both address
-families. All addresses are from the ranges for documentation.
+families. The addresses are from the ranges for documentation, unless a test chooses others.
 
     with Internet(program, folder, loss=0.003) as internet:
         attic = internet.node("attic", internet.host("DE"), port=443)
@@ -11,7 +11,7 @@ families. All addresses are from the ranges for documentation.
 
 import os
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from ipaddress import ip_network
 from pathlib import Path
@@ -48,7 +48,7 @@ class Host(Machine):
         self.internet, self.number, self.country = internet, number, country
         self.is_connected = True
         offsets = {4: number, 6: number << 80 | 1}
-        self.addresses = {family: str(BLOCKS[country][family][offsets[family]]) for family in families}
+        self.addresses = {family: str(internet.blocks[country][family][offsets[family]]) for family in families}
         internet.relay.send(Relay.ATTACH, number, self.pid)
         self.run("ip link set wan txqueuelen 10000 up" + "".join(
             f"; ip address add {address} dev wan; ip -{family} route add default dev wan congctl cubic"
@@ -118,10 +118,10 @@ class InternetNode(Node):
 class Internet(AbstractContextManager):
     """`loss` is the part of the packets that paths between continents lose in each direction."""
 
-    def __init__(self, program: str, folder: Folder, loss: float = 0) -> None:
+    def __init__(self, program: str, folder: Folder, loss: float = 0, blocks: Mapping[str, Mapping] = BLOCKS) -> None:
         if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
             raise Skipped("network namespaces with tun devices take root and /dev/net/tun")
-        self.program, self.folder, self.loss = program, folder.folder("internet"), loss
+        self.program, self.folder, self.loss, self.blocks = program, folder.folder("internet"), loss, blocks
         self.hosts: list[Host] = []
         self.nodes: list[InternetNode] = []
         self.authority = Authority(self.folder)
@@ -133,7 +133,7 @@ class Internet(AbstractContextManager):
             (self.folder / name).write_text(text + "\n")
             self.replacements[Path("/etc", name)] = self.folder / name
         for name, family, written in ("geoip", 4, int), ("geoip6", 6, str):
-            rows = (f"{written(block[family][0])},{written(block[family][-1])},{code}\n" for code, block in BLOCKS.items())
+            rows = (f"{written(block[family][0])},{written(block[family][-1])},{code}\n" for code, block in blocks.items())
             (self.folder / name).write_text("".join(rows))
         self.stack = ExitStack()
         self.relay = Relay(self.stack, self.folder)
@@ -141,11 +141,13 @@ class Internet(AbstractContextManager):
     def __exit__(self, *_: object) -> None:
         self.stack.close()
 
-    def host(self, country: str, families: Sequence[int] = (4, 6), up: float = 100, down: float = 200) -> Host:
+    def host(
+        self, country: str, families: Sequence[int] = (4, 6), up: float = 100, down: float = 200, kind: Callable[..., Host] = Host
+    ) -> Host:  # fmt: skip
         """Speeds are in Mbit/s. Nodes remember readers, so each reader should be a new host."""
         if len(self.hosts) == MOST_HOSTS:
             raise Broken(f"the internet has addresses for {MOST_HOSTS} hosts")
-        host = Host(self, len(self.hosts) + 1, country, families)
+        host = kind(self, len(self.hosts) + 1, country, families)
         host.set_line(up, down)
         self.connect(host)
         self.hosts.append(host)

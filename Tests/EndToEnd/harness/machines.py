@@ -49,16 +49,22 @@ class Relay:
 class Machine:
     """Has its own network, and sees other files in place of some of the system's."""
 
+    namespaces = ("--net", "--mount")
+
     def __init__(self, stack: ExitStack, replacements: Mapping[Path, Path]) -> None:
         self.stack = stack
+        self.pid = self.create(replacements)
+        # What a program is started with to run there.
+        self.inside = ["nsenter", "--target", str(self.pid), *self.namespaces]
+
+    def create(self, replacements: Mapping[Path, Path]) -> int:
+        """Returns a process that stays in the machine's namespaces."""
         script = 'while [ $# -gt 0 ]; do mount --bind "$2" "$1"; shift 2; done; ip link set lo up; echo; exec cat'
         paths = [path for pair in replacements.items() for path in pair]
-        owner = spawn(stack, "unshare", "--net", "--mount", "sh", "-ec", script, "sh", *paths)
+        owner = spawn(self.stack, "unshare", "--net", "--mount", "sh", "-ec", script, "sh", *paths)
         if not owner.stdout.read(1):
             raise Broken("a network namespace could not be made")
-        self.pid = owner.pid
-        # What a program is started with to run there.
-        self.inside = ["nsenter", "--target", str(self.pid), "--net", "--mount"]
+        return owner.pid
 
     def attempt(self, script: str, home: Path = Path("/"), **variables: str) -> subprocess.CompletedProcess:
         """Runs shell commands in a folder, without the settings that this process has in its environment."""
