@@ -11,11 +11,20 @@ struct AllowanceWarning {
     var option = ""
     /// The daily limit, if there is one.
     var today: DailyLimitView?
+    /// What counts as used, if a restore has only estimated it.
+    var estimate: ByteCount?
 
     var problem: Problem? {
-        isUsedUp || outlook.unaffordable > 0 || silence != nil
-            ? Problem(Problem.usedUp, sentence, end: "This node has allowance for its readers again.")
-            : Problem(Problem.runningOut, sentence, end: "At the present pace, the share lasts.")
+        guard isUsedUp || outlook.unaffordable > 0 || silence != nil else {
+            return Problem(Problem.runningOut, sentence, end: "At the present pace, the share lasts.", page: .settings)
+        }
+        // Raising the share is no remedy for what a restore has only assumed.
+        let doubt = estimate.map {
+            "Too little is left for readers, since \($0) of the share of \(share) count as used. A restore has estimated "
+                + "that; enter your provider's figure with `\(program) allowance\(option) --used …`."
+        }
+        return Problem(
+            Problem.usedUp, doubt ?? sentence, end: "This node has allowance for its readers again.", page: .settings)
     }
 
     var reassurance: String? {

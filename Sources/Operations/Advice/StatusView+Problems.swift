@@ -7,18 +7,22 @@ public struct Problem: Codable, Equatable, Sendable {
     public let sentence: String
     /// What to say when it is over.
     public let end: String
+    /// Where the owner can deal with it on the website.
+    public let page: Page?
+
+    public enum Page: String, Codable, Sendable { case settings, readers, network }
 
     /// What has to be remembered once the operator is told. The sentence may have the addresses of readers.
     public var withoutSentence: Problem { Problem(key, "", end: end) ?? self }
 
-    init?(_ key: String, _ sentence: String?, end: String) {
+    init?(_ key: String, _ sentence: String?, end: String, page: Page? = nil) {
         guard let sentence else { return nil }
-        (self.key, self.sentence, self.end) = (key, sentence, end)
+        (self.key, self.sentence, self.end, self.page) = (key, sentence, end, page)
     }
 }
 
 extension StatusView {
-    /// Everything that `status` lists as needing attention.
+    /// Everything that needs attention. `status`, the website and the notifications all show this list.
     /// - Parameters:
     ///   - option: the `--data` option for suggested commands.
     ///   - addingOption: adds it to the sentence of an alert.
@@ -37,12 +41,10 @@ extension StatusView {
             "\(HumanReadable.count($0.count, "file here was", "files here were")) reported by other members: "
                 + "\(HumanReadable.names($0.map(\.name))). `\(program) show\(option) <file>` says why, and what you can do."
         }
-        // Raising the share is no remedy for what a restore has only assumed.
-        let isEstimated = troubles.contains { $0.kind == .outdated && $0.sentence.contains("--used") }
         let others = [
             Problem("unconfirmedFiles", unconfirmed, end: "The files that are held here are served again."),
-            Problem("reportedFiles", reported, end: "No file here is reported any more."),
-            isEstimated ? nil : warning(option)?.problem,
+            Problem("reportedFiles", reported, end: "No file here is reported any more.", page: .network),
+            warning(option)?.problem,
             Problem(
                 "move", move?.obstacle.map(addingOption), end: "This node is in one network with its members again."),
             Problem("readersHeldBack", line?.warning, end: "This node's speed no longer holds readers back."),
@@ -62,13 +64,13 @@ extension StatusView {
                 "request-\($0.id.short)",
                 "A node called “\($0.name)” in \($0.origin) asks to \($0.wish), and offers \($0.offer). `\(command)` shows its "
                     + "message; answer with `\(command) --accept \($0.id.short)`, or with --decline.",
-                end: "The request of “\($0.name)” no longer waits.")
+                end: "The request of “\($0.name)” no longer waits.", page: .network)
         }
         let more =
             "\(HumanReadable.count(waiting.count - first.count, "more node asks", "more nodes ask")) to join; `\(command)` lists all."
         let own = ownRequest.flatMap { $0.hasEnded ? $0.sentence(option: option) : nil }
         let rest = [
-            Problem("requests", waiting.count > first.count ? more : nil, end: "Few or no nodes ask to join now."),
+            Problem("requests", waiting.count > first.count ? more : nil, end: "Few or no nodes ask to join now.", page: .network),
             Problem("ownRequest", own, end: "This node's earlier request to join is no longer shown."),
         ]
         return (first + rest).compactMap(\.self)
@@ -82,7 +84,8 @@ extension StatusView {
     private func warning(_ option: String) -> AllowanceWarning? {
         outlook.map {
             AllowanceWarning(
-                share: share, remaining: remaining, periodEnds: periodEnds, outlook: $0, option: option, today: today)
+                share: share, remaining: remaining, periodEnds: periodEnds, outlook: $0, option: option, today: today,
+                estimate: recovery?.isUsedEstimated == true ? used : nil)
         }
     }
 

@@ -33,15 +33,15 @@ public struct SupportView: Codable, Equatable, Sendable {
                 "supporter-\($0.node.id.short)",
                 "The supporter “\($0.node.shown)” has sent wrong bytes, and gets no more readers. Remove it with `\(program) "
                     + "supporters\(option) --remove \($0.node.id.short)`.",
-                end: "The supporter “\($0.node.shown)” is removed.")
+                end: "The supporter “\($0.node.shown)” is removed.", page: .network)
         }
         let ended = supported.filter { $0.hasEnded || $0.state == .unheard }.map {
             Problem(
                 "supported-\($0.node.id.short)", $0.sentence(option: option),
-                end: "The support of “\($0.node.shown)” needs no more attention.")
+                end: "The support of “\($0.node.shown)” needs no more attention.", page: .network)
         }
         let faulty = (mirrors ?? []).map {
-            Problem("mirror-\($0.id.short)", $0.problem, end: "The mirror \($0.mirror.url) needs no more attention.")
+            Problem("mirror-\($0.id.short)", $0.problem, end: "The mirror \($0.mirror.url) needs no more attention.", page: .network)
         }
         return (liars + ended + faulty).compactMap(\.self)
     }

@@ -77,7 +77,7 @@ extension Visit {
             saved: exchange.byDay.mapValues(\.received))
         let peers = Array(snapshot.peers().filter { $0.condition != .left }.prefix(Self.memberLimit))
         return [
-            LiveSection(id: "health", content: Self.health(status, lasts: allowance.verdict.isGood)),
+            LiveSection(id: "health", content: Self.health(status)),
             LiveSection(
                 id: "figures",
                 content: """
@@ -92,37 +92,9 @@ extension Visit {
         ]
     }
 
-    private static func health(_ status: StatusView, lasts: Bool) -> Markup {
-        var problems: [Markup] = status.troubles.map { "\($0.sentence)" }
-        for readers in status.unusualReaders ?? [] {
-            problems.append(#"\#(readers.finding) <a href="/-/readers">See who takes most.</a>"#)
-        }
-        if status.ban != nil { problems.append("This node is banned from its network; ask the network’s founder.") }
-        let raise: Markup = #"<a href="/-/settings">Raise the limits</a> if you can afford more."#
-        if status.outlook?.leastToAnswer != nil || status.today?.leastToAnswer != nil {
-            problems.append("The allowance is used up, so this node serves no readers. \(markup: raise)")
-        } else if let outlook = status.outlook, outlook.unaffordable > 0 {
-            let files = NumberFormat.count(outlook.unaffordable, "file is", "files are")
-            problems.append(
-                "\(files) larger than the allowance that is left; readers go to other nodes. \(markup: raise)")
-        }
-        if let warning = status.line?.warning { problems.append("\(warning)") }
-        if let silent = status.silentMembers, !silent.isEmpty {
-            let names = silent.prefix(5).map(\.node.shown).joined(separator: ", ")
-            problems.append("These members do not answer: <bdi>\(names)</bdi>. If that lasts, tell their owners.")
-        }
-        if let count = status.requests?.count {
-            problems.append(
-                #"\#(NumberFormat.count(count, "node asks", "nodes ask")) to join. <a href="/-/network">Accept or decline.</a>"#
-            )
-        }
-        if let request = status.ownRequest, request.hasEnded { problems.append("\(request.sentence())") }
-        if status.reportedFiles != nil {
-            problems.append(#"Members have reported files here. <a href="/-/network">Read the reports.</a>"#)
-        }
-        guard problems.isEmpty, lasts else {
-            return "\(each: problems.map { #"<p class="problem">\#(markup: $0)</p>"# })"
-        }
+    private static func health(_ status: StatusView) -> Markup {
+        let problems = status.problems()
+        guard problems.isEmpty else { return "\(each: problems.map(\.markup))" }
         let members: Markup =
             status.members.alive == 0
             ? "It has no other members yet, so it serves its files alone."
@@ -155,6 +127,21 @@ extension Visit {
         }
         return .table(["Node", "State", "You gave", "You received", "Share", "Left", "Speed"], rows)
     }
+}
+
+extension Problem {
+    /// The sentence has its commands between backticks.
+    fileprivate var markup: Markup {
+        let parts: [Markup] = sentence.split(separator: "`", omittingEmptySubsequences: false).enumerated().map {
+            $0.offset.isMultiple(of: 2) ? "\($0.element)" : "<code>\($0.element)</code>"
+        }
+        let link: Markup? = page.map { #" <a href="/-/\#($0.rawValue)">Open the page “\#($0.title)”.</a>"# }
+        return #"<p class="problem">\#(each: parts)\#(markup: link)</p>"#
+    }
+}
+
+extension Problem.Page {
+    fileprivate var title: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
 }
 
 extension PeerView {

@@ -34,7 +34,7 @@ extension Visit {
         let list = Markup.section(
             (found.count < all.count ? "\(found.count) of " : "") + English().files(all.count), nil,
             "\(markup: searchForm)\(markup: .list(items))\(markup: pages)")
-        let troubles = snapshot.facts.troubles.count + (snapshot.line.warning == nil ? 0 : 1)
+        let troubles = account.role == .owner ? status.problems().count : 0
         let warning: Markup = """
             <p class="problem"><a href="/-/node">\(NumberFormat.count(troubles, "problem needs", "problems need")) \
             your attention.</a></p>
@@ -46,7 +46,7 @@ extension Visit {
                 lead: all.isEmpty && foldersSection == nil && posted == nil && steps == nil
                     ? "Publish your first file. You get a link, and other nodes make copies." : nil,
                 content: """
-                    \(markup: steps)\(markup: summary.markup)\(if: troubles > 0 && account.role == .owner, warning)
+                    \(markup: steps)\(markup: summary.markup)\(if: troubles > 0, warning)
                     \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(markup: foldersSection)\(if: !all.isEmpty, list)\(markup: posted)
                     """, hasScript: true))
     }

@@ -22,6 +22,8 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
         SettingField(key: "daily", label: "Daily limit", hint: "Such as 5GB.", value: "unlimited", in: .limits)
     ]
     let changes = Mutex<[[String: String]]>([])
+    /// Changes what the node reports of itself.
+    let amendFacts = Mutex<@Sendable (inout NodeFacts) -> Void>({ _ in })
     let usualCopies = 3
     let refusesWithdrawals = Mutex(false)
     /// Runs once, in place of the next upload to a bucket.
@@ -56,11 +58,12 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     func sendTest(to address: String?) {}
 
     func reading() -> NodeSnapshot {
-        let facts = NodeFacts(
+        var facts = NodeFacts(
             id: identity.nodeID, name: "attic", url: "http://192.0.2.1", listen: "0.0.0.0:80", dataDirectory: "/data",
             software: PotluckVersion.version, place: nil, network: identity.nodeID, isOpen: false, replicas: 3,
             freeDisk: .gigabytes(40), allowance: .gigabytes(10), share: Self.limits.share, period: Self.period,
             startedAt: Self.now, wallClock: Self.now, now: .zero, troubles: [])
+        amendFacts.withLock { $0(&facts) }
         return NodeSnapshot(facts: facts, overlay: overlay.withLock { $0 }, usage: usage())
     }
 
