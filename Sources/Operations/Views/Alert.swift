@@ -7,6 +7,8 @@ public struct Alert: Codable, Hashable, Sendable {
     public enum Kind: String, Codable, CaseIterable, Sendable {
         /// The disk has no space for the data that the node must write.
         case diskFull
+        /// So little space is left that uploads will soon be refused.
+        case diskNearlyFull
         /// The data directory cannot be written, because the file system is read-only or a permission is missing.
         case diskReadOnly
         /// Reading or writing fails because of a fault of the disk.
@@ -134,6 +136,7 @@ extension Alert.Kind {
     public var resolvedMessage: String {
         switch self {
         case .diskFull: "There is room on the disk again."
+        case .diskNearlyFull: "The disk is no longer nearly full."
         case .diskReadOnly: "The data directory can be written again."
         case .diskSlow: "The disk is fast again."
         case .diskFailing: "The disk works again."

@@ -26,7 +26,8 @@ extension NodeRunner {
             ) { [inbox] file in await inbox.ask { $0.catalogue.pieces(of: file)?.isFull ?? false } ?? false },
             MachineCheck(
                 settings: network.liveSettings, card: card, secureAddress: secureAddress,
-                currentNetwork: currentNetwork, server: network.server, alerts: alerts),
+                currentNetwork: currentNetwork, server: network.server,
+ folders: [PieceFolder(reading: data.path), folder], alerts: alerts),
         ]
     }
 

@@ -13,12 +13,16 @@ struct MachineCheck: Service {
     private static let memory = Duration.seconds(6 * 3600)
     /// So many refusals at the limits for one address are more than one impatient reader causes.
     private static let manyRefusals = 20
+    /// A disk is nearly full if less than this is left, and also less than a twentieth of it.
+    private static let ampleRoom = ByteCount.gigabytes(2)
 
     let settings: LiveSettings
     let card: OwnContactCard
     let secureAddress: OwnURLs
     let currentNetwork: CurrentNetwork
     let server: PublicServer
+    /// The folder of the files, and the data directory. They may be on different disks.
+    let folders: [PieceFolder]
     let alerts: ActiveAlerts
 
     func run() async throws {
@@ -31,6 +35,7 @@ struct MachineCheck: Service {
                     isReachedDirectly: secureAddress.direct != nil,
                     isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
                 alerts.update(.ignoredSettings, ignored.isEmpty ? nil : ignored.joined(separator: " "))
+                checkDisks()
                 let counts = server.counts
                 let sentence = refusals(with: usable) { counts[$0] - before[$0] }
                 if let sentence { alerts.raise(.readersLimited, sentence) }
@@ -39,6 +44,23 @@ struct MachineCheck: Service {
                 return .seconds(2)
             }
         }
+    }
+
+    private func checkDisks() {
+        for folder in folders {
+            guard let (free, size) = try? folder.space(), let sentence = Self.advice(on: folder.path, free: free, of: size)
+            else { continue }
+            return alerts.raise(.diskNearlyFull, sentence)
+        }
+        alerts.clear(.diskNearlyFull, after: PeriodicTasks.quiet)
+    }
+
+    /// Nil unless the disk is nearly full.
+    static func advice(on path: String, free: ByteCount, of size: ByteCount) -> String? {
+        guard free < min(size / 20, ampleRoom) else { return nil }
+        let room = free == .zero ? "no more files can be stored" : "only \(free) can still be stored"
+        return "The disk of \(path) is nearly full: \(room), and an upload needs twice its size. Make room there, or "
+            + "withdraw files that you no longer need."
     }
 
     private func refusals(with usable: UsableMemory, _ count: (EdgeCounts.Reason) -> Int) -> String? {

@@ -35,7 +35,7 @@ struct PeriodicTasks: Service {
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
         .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup, .links,
-        .membersWithoutHTTPS, .supporterSilent, .diskSlow,
+        .membersWithoutHTTPS, .supporterSilent, .diskSlow, .diskNearlyFull,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.

@@ -193,11 +193,16 @@ public struct PieceFolder: LocalFileOpener {
     }
 
     /// The disk space that is free for a process without privileges, minus the reserve.
-    public func freeDisk() throws(StorageError) -> ByteCount {
+    public func freeDisk() throws(StorageError) -> ByteCount { try space().free }
+
+    /// `freeDisk`, and the size of the whole disk.
+    public func space() throws(StorageError) -> (free: ByteCount, size: ByteCount) {
         var facts = statvfs()
         guard statvfs(path, &facts) == 0 else { throw StorageError(code: errno, path: path) }
-        let free = UInt64(facts.f_bavail).multipliedReportingOverflow(by: UInt64(facts.f_frsize)).partialValue
-        return max(.zero, ByteCount(Int64(clamping: free)) - Self.reserve)
+        func bytes(_ blocks: some BinaryInteger) -> ByteCount {
+            ByteCount(Int64(clamping: UInt64(blocks) &* UInt64(facts.f_frsize)))
+        }
+        return (max(.zero, bytes(facts.f_bavail) - Self.reserve), bytes(facts.f_blocks))
     }
 }
 
