@@ -4,6 +4,37 @@ import Testing
 
 @testable import Edge
 
+@Suite("The bytes for the owner's pages") struct OwnersReserveTests {
+    private let limits = AllowanceLimits(share: .megabytes(100))
+
+    private func usage(serving: ByteCount, reserved: ByteCount = .zero) -> AllowanceSnapshot {
+        AllowanceSnapshot(
+            limits: limits, spent: ClassTotals(serving: serving, answers: .megabytes(3)),
+            reserved: ClassTotals(serving: reserved), durable: .zero, wanted: .zero, periodNumber: 0)
+    }
+
+    @Test func `are kept from others once an owner has come`() {
+        let reserve = OwnersReserve()
+        func admitted(after serving: Int64) -> [Bool] {
+            [1, 2, nil].map { reserve.admits(.kibibytes(4), to: $0, usage(serving: ByteCount(serving))) }
+        }
+        #expect(admitted(after: 93_900_000) == [true, true, true])
+        reserve.noteOwner(at: 1)
+        #expect(admitted(after: 93_000_000) == [true, true, true])
+        #expect(admitted(after: 93_900_000) == [true, false, false])
+    }
+
+    @Test func `are missing under limits that are spent, or that downloads will use up`() {
+        func isKept(daily: Int64, reserved: Int64 = 0) -> Bool {
+            let limits = AllowanceLimits(share: .gigabytes(80), daily: .megabytes(daily))
+            let usage = usage(serving: .megabytes(40), reserved: .megabytes(reserved))
+            return OwnersReserve.room(under: limits, after: usage) >= OwnersReserve.size
+        }
+        #expect([40, 45, 50, 5000].map { isKept(daily: $0) } == [false, false, true, true])
+        #expect(!isKept(daily: 50, reserved: 20))
+    }
+}
+
 @Suite("Redirects and errors") struct AnswerQuotasTests {
     private let quotas = AnswerQuotas()
 

@@ -99,6 +99,9 @@ final class AnswerQuotas: Sendable {
 extension Connection {
     /// Counts a small answer to this client. Returns false if it must not be sent.
     func admitAnswer(_ size: ByteCount, isRefusal: Bool, of usage: AllowanceSnapshot) -> Bool {
+        guard shared.ownersReserve.admits(size, to: current.isUnwanted ? nil : currentReader.address, usage) else {
+            return false
+        }
         guard settings.limitsClients, case let client = namedClient, client != nil || isRefusal else { return true }
         return shared.answerQuotas.admit(
             size, current.isUnwanted ? .rejection : isRefusal ? .refusal : .answer, to: client, usage,

@@ -77,7 +77,7 @@ extension Connection {
 
     /// Counts a page or a feed, or answers a reader who has had its part of these. Returns false in the second case.
     func admit(page response: WebResponse) -> Bool {
-        guard head.method == .get, !response.isEssential, head.pathText != "/robots.txt" else { return true }
+        guard head.method == .get, response.recipient == .anyone, head.pathText != "/robots.txt" else { return true }
         let length = ByteCount(response.body.count)
         let (size, allowance) = (opening + cost.of(length.bytes + Self.pageHead), shared.allowance(forReadersOf: nil))
         let (ticket, isLimited) = (services.readers.ticket(forPagesOf: currentReader, length: length), isLimited)

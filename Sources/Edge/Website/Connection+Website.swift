@@ -77,6 +77,7 @@ extension Connection {
         if exchange.unread > 0 { head.keepsAlive = false }
         if head.contentLength > 0 { _ = settleUsage() }
         let response = try? result.get()
+        if !isLocal, response?.recipient == .owner { shared.ownersReserve.noteOwner(at: currentReader.address) }
         if isLocal, cannotPay(forPage: response?.body.count ?? 0) || response.map({ traffic(for: $0) == nil }) == true {
             waivePageCost()
         }
@@ -104,8 +105,13 @@ extension Connection {
         // The head takes less than 2048 bytes.
         let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))
         if usage.promise >= size { return .serving }
-
-        return size <= (response.isEssential ? roomForEssentials : usage.spareForAnswers) ? .answers : nil
+        let room =
+            switch response.recipient {
+            case .anyone: usage.spareForAnswers
+            case .account: roomForEssentials
+            case .signingIn, .owner: usage.remaining(for: .answers)
+            }
+        return size <= room ? .answers : nil
     }
 
     /// What is left for answers, without the last part, which is only for redirects and short texts.

@@ -86,9 +86,16 @@ public struct WebResponse: Sendable {
     public var contentType: StaticString?
     public var body: [UInt8]
     public var fields: [(name: String, value: String)]
-    /// Whether the response goes to somebody who has signed in, or wants to. Such responses may use more of the
-    /// allowance for redirects, so that the owner can still see a node that has nothing else left.
-    public var isEssential = false
+    public var recipient = Recipient.anyone
+
+    /// Decides how much of the allowance for redirects a response may use when nothing else is left.
+    public enum Recipient: Sendable {
+        case anyone
+        /// Somebody who has signed in, or a page of the owner's that updates itself.
+        case account
+        /// These two may use all of it, so that the owner can raise the limits.
+        case signingIn, owner
+    }
 
     public init(
         _ status: HTTPStatus, contentType: StaticString? = nil, body: [UInt8] = [],

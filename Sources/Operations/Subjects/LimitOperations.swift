@@ -5,7 +5,7 @@ public protocol LimitOperations: Sendable {
     /// Applies values that are written as in `node.yaml`, and saves them for later starts. Returns advice for the
     /// operator, for example to remove a flag that would override them at the next start.
     func change(_ values: [String: String]) async throws -> [String]
-    /// Whether these values would leave nothing to send, so that the website would fall silent too. False if they are invalid.
+    /// Whether these values would leave too little for the owner's pages. False if they are invalid, or leave no less than now.
     func wouldSilence(_ values: [String: String]) -> Bool
     /// Writes a list into `node.yaml`, and applies it.
     func save(_ change: ListChange) async throws

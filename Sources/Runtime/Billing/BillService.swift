@@ -12,7 +12,6 @@ final class BillService: Service {
     /// The bill is saved after this time, or when it has grown by one in `unsavedPart` bytes of the allowance.
     private static let savingInterval = Duration.seconds(600)
     private static let unsavedPart: Int64 = 1000
-    private static let page = ByteCount.kibibytes(16)
 
     private typealias Saved = (bill: Bill, served: ByteCount, at: ContinuousClock.Instant)
 
@@ -72,15 +71,15 @@ final class BillService: Service {
         try await save()
     }
 
-    /// Whether the node could still send a page with these settings and figures. Nothing is changed.
-    func leavesRoom(with settings: Settings, _ figures: OwnersFigures?) -> Bool {
+    /// The limits that would follow from these settings and figures. Nothing is changed.
+    func preview(_ settings: Settings, _ figures: OwnersFigures?) -> AllowanceLimits {
         let (now, spent) = (state.withLock(\.now), allowance.usage.spent)
         var bill = bill
         let ends = limits.current.period(containing: max(now, bill.periodStarts)).ends
         let period = Period(starts: bill.periodStarts, ends: ends)
         bill.update(settings, in: period, own: spent, at: now)
         figures?.enter(into: &bill, at: now)
-        return bill.limits(settings, in: period, at: now).roomInPeriod(for: .answers, beside: spent) > Self.page
+        return bill.limits(settings, in: period, at: now)
     }
 
     /// - Parameter isForced: whether the settings have changed, and have to apply even while a period or day turns.

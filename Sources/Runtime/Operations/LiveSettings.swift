@@ -130,8 +130,10 @@ final class LiveSettings: LimitOperations {
         guard let new = try? SettingsEdit(given, in: data, launchOptions.withLock(\.self)).settings else {
             return false
         }
-        return !bill.leavesRoom(with: new, try? OwnersFigures(values))
-            || !new.exceeded(by: allowance.usage, since: current).isEmpty
+        let usage = allowance.usage
+        let before = OwnersReserve.room(under: bill.preview(current, nil), after: usage)
+        let after = OwnersReserve.room(under: bill.preview(new, try? OwnersFigures(values)), after: usage)
+        return after < min(before, OwnersReserve.size)
     }
 
     /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator; nil if

@@ -31,14 +31,14 @@ extension Visit {
                 title: "Settings", lead: "Changes apply at once, and are saved in <code>node.yaml</code>.",
                 content: """
                     \(each: notes.map { #"<p class="problem">\#($0)</p>"# })
-                    \(markup: postForm(to: Self.settingsPath, "\(each: groups)\(markup: .hidden("asks", "1"))\(markup: question)", button: "Save"))
+                    \(markup: postForm(to: Self.settingsPath, "\(each: groups)\(markup: question)", button: "Save"))
                     \(markup: try notificationsSection())\(markup: elsewhere)
                     """, notice: notes.isEmpty ? nil : Notice.saved.markup))
     }
 
     private func markup(of group: SettingField.Group, _ settings: [SettingField]) -> Markup? {
         let (fields, isOpen): (Markup, Bool) = (
-            "\(each: settings.map(input))", settings.contains { [$0.key, "anyway"].contains(refusal?.error.field) }
+            "\(each: settings.map(input))", refusal?.error.kind == .conflict || settings.contains { $0.key == refusal?.error.field }
         )
         return switch group {
         case .allowance: .section("How much to send", nil, fields)
@@ -70,13 +70,19 @@ extension Visit {
     func changeSettings() async throws -> WebResponse {
         let limits = try site.node.operations.limits
         let values = try limits.fields.compactMap { field in try newValue(of: field).map { (field.key, $0) } }
-        guard !form.has("asks") || form.has("anyway") || !limits.wouldSilence(Dictionary(uniqueKeysWithValues: values))
-        else {
+        // On the node's machine, pages cost nothing, so any limit can be undone there.
+        let isLocal = request.protection == .loopback
+        guard isLocal && form.has("anyway") || !limits.wouldSilence(Dictionary(uniqueKeysWithValues: values)) else {
+            let allowance = try await site.node.current().allowance()
+            let remedy =
+                isLocal
+                ? "tick “Save anyway”"
+                : "leave more room, since this page could not be sent either. `\(program) allowance` on the server takes any limit"
             throw AdminError(
                 .conflict,
-                "Nothing was saved. With these values, nothing would be left to send: readers and this website would get no answer, and only "
-                    + "`\(program) allowance` on the server could undo that. Check the units, or tick “Save anyway”.",
-                field: "anyway")
+                "Nothing was saved. With these values, the node would soon answer nobody; it has used "
+                    + "\(allowance.spent + allowance.reserved) in this period, with the downloads in progress. Check the units, or \(remedy).",
+                field: isLocal ? "anyway" : nil)
         }
         return try await save(values)
     }

@@ -58,7 +58,11 @@ extension Website {
         response = delivery.finish(response, of: visit)
         try limits.admit(response, to: request, by: account)
         try charge(response, to: visit, at: route)
-        response.isEssential = account != nil || route.access == .signingIn
+        if visit.user?.account.role == .owner, route.access != .program, !route.path.hasSuffix("/events") {
+            response.recipient = .owner
+        } else {
+            response.recipient = route.access == .signingIn ? .signingIn : account == nil ? .anyone : .account
+        }
         return response
     }
 

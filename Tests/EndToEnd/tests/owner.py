@@ -96,12 +96,12 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         expect("the notice in a footer and an error", (page.find("Legal notice: (.*?)</p>"), notice in Visitor(node).request("GET", "/").text), (notice, True))
         owner.submit("/-/settings", **{"notice": "", "was-notice": notice, "was-accrues": "yes"})
         expect("  removed again", re.findall("Zürich|<footer| checked", owner.page("/-/settings").text), [])
-        typo = {"asks": "1", "providerShows": "900TB", "was-daily": "7GB", "daily": "7GB"}
+        typo = {"providerShows": "900TB", "was-daily": "7GB", "daily": "7GB"}
         page = owner.submit("/-/settings", **typo)
         expect("a figure that would silence the node; what the tab has shown", (page.status, page.find(r'"was-daily" value="(\w+)"')), (409, "7GB"))
-        half = {"asks": "1", "allowance": "10GB/month", "providerShows": "5GB", "periodStarts": str(time.gmtime(time.time() - 3600).tm_mday)}
+        half = {"allowance": "10GB/month", "providerShows": "5GB", "periodStarts": str(time.gmtime(time.time() - 3600).tm_mday)}
         expect("  so would a grant by the hour", owner.submit("/-/settings", accrues="on", **half).status, 409)
-        expect("  a harmless change", owner.submit("/-/settings", asks="1", replicas="2").status, 303)
+        expect("  a harmless change", owner.submit("/-/settings", replicas="2").status, 303)
 
         token = owner.submit("/-/tokens", account="project").find(r"(potluck_project_\w+)")
         job = Visitor(node, {"Authorization": f"Bearer {token}"})
@@ -124,6 +124,44 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         until(TIMEOUT, lambda: Visitor(node).request("GET", link) and node.command("show", "site/c d.zip").returncode == 0, "the source has posted it")
         expect("`show` of its link, if its bytes came under another name", "original.zip" in node.succeed("show", node.url + link), True)
         expect("the figure with “Save anyway”", owner.submit("/-/settings", anyway="on", **typo).status, 303)
+
+
+def limits(program: str, folder: Folder, figures: Figures) -> None:
+    """An owner who is not on the node's machine can undo every limit that the website takes."""
+    with running(new_node(program, folder, "anna")) as node:
+
+        def visitor(address: str) -> Visitor:
+            return Visitor(node, {"X-Forwarded-For": address, "X-Forwarded-Proto": "https", "Host": "home.example"})
+
+        def status(address: str, path: str) -> int | None:
+            try:
+                return visitor(address).request("GET", path).status
+            except OSError:
+                return None
+
+        owner, expect = visitor("92.0.0.1").enter(node.succeed("account", "add", "anna", "--owner")), figures.expect
+        node.succeed("allowance", "--set", "100GB/month", "--share", "80GB")
+        link = urlsplit(node.succeed("post", str(folder.file("a.bin", 5_000_000)))).path
+        expect("downloads", {status(f"93.{number}.0.1", link) for number in range(4)}, {200})
+
+        def save(**values: str) -> tuple[int, int, int]:
+            return owner.submit("/-/settings", anyway="on", **values).status, owner.page("/-/settings").status, status("92.0.0.1", "/-/sign-in")
+
+        for field, value in ("daily", "20MB"), ("share", "1MB"), ("allowance", "10MB/month"), ("providerShows", "120GB"), ("spent", "100GB"):
+            expect(f"{field} of {value}: the form, the page, signing in", save(**{field: value}), (409, 200, 200))
+        expect("a figure just below the allowance, and back", [save(providerShows="99.5GB"), save(spent="auto")], [(303, 200, 200)] * 2)
+        owner.submit("/-/accounts", action="limits", name="anna", allowance="1kB")
+        owner.submit("/-/readers", what="92.0.0.1")
+        pages = [owner.page(path).status for path in ("/", "/-/accounts", "/-/readers")]
+        expect("without an allowance of its own, and blocked: a file, the pages", (status("92.0.0.1", link), pages), (403, [200] * 3))
+        owner.submit("/-/readers", what="92.0.0.1", undo="1")
+
+        daily = node.ask("status")["used"] * 10 // 9 + 400_000
+        expect("a daily limit just above the traffic", save(daily=str(daily), rate="1kbit"), (303, 200, 200))
+        readers = (status(f"94.{number // 250}.{number % 250}.1", "/") for number in range(2000))
+        expect("readers come until they get no answer", None in readers, True)
+        expect("  the node is within the limit", node.ask("status")["used"] <= daily, True)
+        expect("  the owner raises it", save(daily="unlimited", rate="unlimited"), (303, 200, 200))
 
 
 class Webhook(BaseHTTPRequestHandler):
@@ -186,4 +224,4 @@ def confinement(program: str, folder: Folder, figures: Figures) -> None:
         expect("  the command imports", node.command("import", feed.geturl(), "--as", "show").returncode, 0)
 
 
-SCENES = [single("first_sign_in", first_sign_in), single("forms", forms), single("confinement", confinement, "iproute2")]
+SCENES = [single("first_sign_in", first_sign_in), single("forms", forms), single("limits", limits), single("confinement", confinement, "iproute2")]
