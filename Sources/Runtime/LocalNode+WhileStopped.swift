@@ -116,6 +116,9 @@ extension LocalNode {
             try database.write([.ledger(ledger.state)])
             try database.hold(.bill)
             try bill.save(in: database)
+            try UsedCorrection(shown: figures.shown, from: ledger.state.leased, in: ledger.state.period, database)?
+                .save(in: database)
+            try UsedCorrection.apply(in: database)
         }
     }
 

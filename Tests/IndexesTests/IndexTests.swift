@@ -166,6 +166,19 @@ private let key = RecoveryKey(seed: Bytes32(1, 2, 3, 4))
         #expect(times.map(bound.spent(beforeDayOf:)) == [.gigabytes(6), .gigabytes(7), .zero])
     }
 
+    @Test func `gives way to a later figure of the owner, unless that is below what was spent`() {
+        let bound = SpendingBound(
+            spent: .gigabytes(4), reserved: .gigabytes(2), of: share, rate: .zero, periodEnds: end, after: nil)
+        #expect(bound.most == .megabytes(6400))
+        let (early, late) = (WallTime(milliseconds: 100), WallTime(milliseconds: 200))
+        func isReplaced(by megabytes: Int64?, until periodEnds: WallTime? = nil, readAt: WallTime? = nil) -> Bool {
+            RestoredSpending(figure: megabytes.map { .megabytes($0) }, periodEnds: periodEnds ?? end, at: early)
+                .replaces(bound, readAt: readAt ?? early)
+        }
+        #expect([nil, 4, 3400, 3600, 7000].map { isReplaced(by: $0) } == [false, false, false, true, true])
+        #expect(isReplaced(by: 4, until: end + .month) && !isReplaced(by: 4000, readAt: late))
+    }
+
     @Test func `counts only in its period`() {
         let bound = SpendingBound(spent: .gigabytes(7), of: share, rate: .zero, periodEnds: end, after: nil)
         #expect(

@@ -45,6 +45,28 @@ import Testing
         #expect(!names.contains { $0.hasPrefix("backup") })
     }
 
+    @Test(arguments: [("10.3MB", false), ("11MB", false), ("10.2MB", true)])
+    func `doubt only a figure below the one that is printed`(figure: String, isTooLow: Bool) throws {
+        defer { try? FileManager.default.removeItem(at: folder) }
+        _ = try makeNode()
+        try LocalNode.correct(UsedRequest(used: "10345678"), Settings(environment: [:], data: path("old")))
+        let node = try LocalNode.restore(backUp(), to: path("new"), used: ByteCount(figure), environment: [:])
+        #expect(node.isFigureTooLow == isTooLow && node.used >= ByteCount(10_345_678))
+    }
+
+    @Test(arguments: [(nil, 3), (5, 5)] as [(Int64?, Int64)])
+    func `let the provider's figure lower only an estimate`(given: Int64?, counted: Int64) throws {
+        defer { try? FileManager.default.removeItem(at: folder) }
+        _ = try makeNode()
+        _ = try LocalNode.restore(backUp(), to: path("new"), used: given.map { .gigabytes($0) }, environment: [:])
+        for shown in ["3GB", "2GB"] {
+            try LocalNode.setLimits(["providerShows": shown], in: path("new"), environment: [:])
+        }
+        let allowance = try LocalNode.allowance(Settings(environment: [:], data: path("new")))
+        #expect(allowance.spent == .gigabytes(counted))
+        #expect(allowance.outlook?.parts?.usedByOthers == .zero)
+    }
+
     @Test func `grant nothing twice`() throws {
         defer { try? FileManager.default.removeItem(at: folder) }
         _ = try makeNode()

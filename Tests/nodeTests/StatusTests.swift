@@ -36,6 +36,14 @@ import Testing
             })
     }
 
+    @Test func `an estimate of a restore is to be corrected, and is no reason to raise the share`() {
+        var view = status(remaining: .zero)
+        view.recovery = RecoveryView()
+        #expect(view.problems().map { $0.sentence.contains("--share") } == [true])
+        view.recovery?.isUsedEstimated = true
+        #expect(view.problems().map { $0.sentence.contains("--used") && !$0.sentence.contains("--share") } == [true])
+    }
+
     @Test func `a member that is slow to answer for a moment is not told as silence without advice`() {
         for (members, company) in [
             (MemberCounts(suspect: 1), "1 other member is slow to answer"),

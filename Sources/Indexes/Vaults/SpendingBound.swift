@@ -16,21 +16,22 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
     private let beforeDay: ByteCount
 
     /// - Parameters:
+    ///   - reserved: what responses in progress may still send.
     ///   - limit: the smaller of the share and the daily limit; nil if there is none.
     ///   - rate: what the node has spent in the last second.
     ///   - today: its end, and the part of `spent` that belongs to it; nil if the node does not count days.
     ///   - last: is kept while half of the margin is left, and not more than twice as much.
     public init(
-        spent: ByteCount, of limit: ByteCount?, rate: ByteCount, periodEnds: WallTime,
+        spent: ByteCount, reserved: ByteCount = .zero, of limit: ByteCount?, rate: ByteCount, periodEnds: WallTime,
         today: (ends: WallTime, spent: ByteCount)? = nil, after last: SpendingBound?
     ) {
         let margin = limit.map { max($0 / 20, Self.leastMargin, rate * (2 * Self.delay)) }
         if let last, last.periodEnds == periodEnds,
-            margin.map({ ($0 / 2...$0 * 2).contains(last.most - spent) }) ?? true
+            margin.map({ ($0 / 2...$0 * 2).contains(last.most - spent - reserved) }) ?? true
         {
             self = last
         } else {
-            (self.periodEnds, most, self.spent) = (periodEnds, spent + (margin ?? .zero), spent)
+            (self.periodEnds, most, self.spent) = (periodEnds, spent + reserved + (margin ?? .zero), spent)
             (dayEnds, beforeDay) = (today?.ends ?? periodEnds, today.map { max(.zero, spent - $0.spent) } ?? .zero)
         }
     }
@@ -39,6 +40,11 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
     /// little before it could say so.
     public func spent(inPeriodUntil end: WallTime, of limit: ByteCount?) -> ByteCount {
         end <= periodEnds ? most : limit.map { $0 / 20 } ?? .zero
+    }
+
+    /// Whether this can be the provider's figure for the period. A node counts up to an eighth more than its provider.
+    public func admits(_ figure: ByteCount, inPeriodUntil end: WallTime) -> Bool {
+        end > periodEnds || figure >= spent - spent / 8
     }
 
     /// The part of it that was certainly spent before the present day.

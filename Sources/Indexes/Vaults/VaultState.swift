@@ -30,6 +30,8 @@ public struct VaultState: Codable, Equatable, Sendable {
     var choice: Choice?
     /// When the owner has last said what is spent. Earlier estimates do not count.
     public var correctedAt: Int64?
+    /// That of the last restore; nil once the owner has corrected it.
+    public var spending: RestoredSpending?
     /// That of the latest version that this copy has made; nil if the node has no limit.
     public internal(set) var mark: SpendingMark?
     /// The URL of the store that has the vault.
@@ -106,6 +108,7 @@ public struct VaultState: Codable, Equatable, Sendable {
     public func lacksSpending(of version: VaultVersion, with own: Lineage) -> Bool {
         let time = version.note.readAt.milliseconds
         return isRelated(to: version) && time > correctedAt ?? 0
+            && spending?.replaces(version.note.bound, readAt: version.note.readAt) != true
             && (time > readAt || !own.hasChanges(of: version.lineage))
     }
 

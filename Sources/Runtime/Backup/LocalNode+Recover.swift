@@ -32,7 +32,7 @@ extension LocalNode {
     /// Creates a node from its vault. The node fetches its files when it runs.
     /// - Parameters:
     ///   - id: that of a `SavedVersion`; nil for the newest.
-    ///   - used: counts if it is more than the vault says.
+    ///   - used: counts in place of the vault's estimate, unless the vault shows that it is too low.
     ///   - authority: the path of a file with further certificate authorities.
     ///   - progress: gets the bytes so far, and those of all.
     /// - Returns: also the time of the records.

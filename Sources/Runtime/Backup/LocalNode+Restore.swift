@@ -17,6 +17,8 @@ extension LocalNode {
         /// How much of the share counts as sent in the current period, which ends at `periodEnds`.
         public let used: ByteCount
         public let periodEnds: WallTime
+        /// Whether the owner's figure does not count, because the node's records show more.
+        public let isFigureTooLow: Bool
         /// A sentence for each thing that has not come back.
         public internal(set) var gaps: [String]
         /// Whether members or a store had its records, with which it can catch up.
@@ -95,12 +97,19 @@ extension LocalNode {
         let database = try Database(at: draft.databasePath)
         var gaps = try database.repair().sentence(path: directory.databasePath).map { [$0] } ?? []
         let missing = try placeFiles(from: unpacked, in: directory, database)
-        var (vault, used, beforeToday) = (try VaultState(in: database), used, ByteCount.zero)
+        var (vault, beforeToday) = (try VaultState(in: database), ByteCount.zero)
+        let (now, periodEnds) = (SystemClock.wallTime, settings.period(containing: SystemClock.wallTime).ends)
+        let recorded = try Self.recorded(in: database, settings, at: now).leased.sum
+        // Printed figures have three digits.
+        var isFigureTooLow = used.map { $0 < recorded && "\($0)" != "\(recorded)" } ?? false
+        var (figure, used) = (isFigureTooLow ? nil : used, used)
         switch origin {
         case .backup(let catchesUp):
             gaps += missing.map { $0.gap + " The node fetches it if a member has a copy; otherwise post it again." }
             vault.noteRestore(writer: VaultState.newWriter())
             if !catchesUp { vault.goBack(at: SystemClock.wallTime) }
+            // The backup's own figure says nothing of what the node has sent since, but its vault may.
+            if vault.isKeptElsewhere, catchesUp, figure ?? .zero <= recorded { figure = nil }
         case .vault(let version, let newest, let traffic):
             let note = newest.note
             gaps += sentences(onMissing: missing.map(\.posting), of: identity.nodeID)
@@ -108,11 +117,14 @@ extension LocalNode {
             if version != newest { vault.goBack(at: max(SystemClock.wallTime, note.readAt)) }
             try database.merge(version.lineage.steps)
             try database.set("\(identity.nodeID)", for: .shownRecoveryKey)
-            let bound = note.bound.spent(
-                inPeriodUntil: settings.period(containing: SystemClock.wallTime).ends, of: settings.strictestLimit)
-            used = max(used ?? .zero, min(bound, settings.share)) + traffic
+            if let given = figure, !note.bound.admits(given, inPeriodUntil: periodEnds) {
+                (figure, isFigureTooLow) = (nil, true)
+            }
+            let bound = note.bound.spent(inPeriodUntil: periodEnds, of: settings.strictestLimit)
+            used = (figure ?? max(used ?? .zero, min(bound, settings.share))) + traffic
             beforeToday = note.bound.spent(beforeDayOf: SystemClock.wallTime)
         }
+        vault.spending = RestoredSpending(figure: figure, periodEnds: periodEnds, at: now)
         if !vault.isRestored { try database.addStep() }
         try database.set(nil, for: .usedCorrection)
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
@@ -135,7 +147,7 @@ extension LocalNode {
             )
         }
         return RestoredNode(
-            id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, gaps: gaps,
+            id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, isFigureTooLow: isFigureTooLow, gaps: gaps,
             hasVault: vault.isKeptElsewhere)
     }
 
@@ -238,22 +250,27 @@ extension LocalNode {
         try database.write([.ledger(ledger)])
     }
 
+    /// What the database has of the current period.
+    private static func recorded(in database: Database, _ limits: Settings, at now: WallTime) throws -> LedgerState {
+        let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
+        let last = Ledger(limits, stored, at: now, lead: .zero).state
+        return last.period.ends == current.ends ? last : LedgerState(period: current, leased: .zero, day: nil)
+    }
+
     /// Records how much was sent in the current period.
     private static func count(
         _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings,
         at now: WallTime = SystemClock.wallTime
     ) throws -> LedgerState {
-        let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
-        let last = Ledger(limits, stored, at: now, lead: .zero).state
-        let (period, recorded) = last.period.ends == current.ends ? (last.period, last.leased) : (current, .zero)
+        let last = try recorded(in: database, limits, at: now)
         let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
-        var leased = recorded
-        leased[.serving] += max(.zero, (used ?? most) - recorded.sum)
+        var leased = last.leased
+        leased[.serving] += max(.zero, (used ?? most) - last.leased.sum)
         // Bytes whose day is not known count for today.
         let before = ClassTotals(serving: min(beforeToday, leased[.serving]))
         var state = LedgerState(
-            period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
-        state.settled = period == last.period ? last.settled : nil
+            period: last.period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
+        state.settled = last.settled
         try database.write([.ledger(state)])
         return state
     }

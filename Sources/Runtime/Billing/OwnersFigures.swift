@@ -9,7 +9,7 @@ struct OwnersFigures {
 
     /// For `Bill.declared`; the inner nil stands for `auto`.
     private let spent: ByteCount??
-    private let shown: ByteCount?
+    let shown: ByteCount?
 
     /// Nil if the values have no such figure.
     init?(_ values: [String: String]) throws(AdminError) {

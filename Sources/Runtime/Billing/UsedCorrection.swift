@@ -16,6 +16,14 @@ struct UsedCorrection: Codable {
         (periodEnds, difference) = (period.ends.milliseconds, used.bytes - spent.sum.bytes)
     }
 
+    /// The node cannot have sent more than its provider shows. Nil unless a restore has estimated more.
+    init?(shown: ByteCount?, from spent: ClassTotals, in period: Period, _ database: Database) throws {
+        guard let shown, shown < spent.sum,
+            try VaultState(in: database).spending?.isEstimate(inPeriodUntil: period.ends) == true
+        else { return nil }
+        self.init(to: shown, from: spent, in: period)
+    }
+
     func save(in database: Database) throws { try database.set(encoding: self, for: .usedCorrection) }
 
     /// Estimates are counted as downloads, so only that figure changes.
@@ -35,7 +43,7 @@ struct UsedCorrection: Codable {
                 ledger.day = LedgerDay(day.period, before: before)
             }
             try database.write([.ledger(ledger)])
-            try VaultState.change(in: database) { $0.correctedAt = SystemClock.wallTime.milliseconds }
+            try VaultState.change(in: database) { ($0.correctedAt, $0.spending) = (SystemClock.wallTime.milliseconds, nil) }
         }
         try database.set(nil, for: .usedCorrection)
     }

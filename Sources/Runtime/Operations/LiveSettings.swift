@@ -17,6 +17,7 @@ final class LiveSettings: LimitOperations {
     private let server: PublicServer
     private let cardUpdater: ContactCardUpdater
     private let alerts: ActiveAlerts
+    private let restart: InnerRestart
     private let logger: Logger
     /// The flags and environment variables from the node's start, except those that a command has since overridden.
     private let launchOptions: Mutex<Settings.LaunchOptions>
@@ -28,7 +29,7 @@ final class LiveSettings: LimitOperations {
     init(
         _ settings: Settings, limits: SendingLimits, bill: BillService, inbox: Inbox, allowance: LockedAllowance,
         server: PublicServer,
-        cardUpdater: ContactCardUpdater, alerts: ActiveAlerts, logger: Logger
+        cardUpdater: ContactCardUpdater, alerts: ActiveAlerts, restart: InnerRestart, logger: Logger
     ) {
         self.limits = limits
         self.bill = bill
@@ -37,6 +38,7 @@ final class LiveSettings: LimitOperations {
         self.server = server
         self.cardUpdater = cardUpdater
         self.alerts = alerts
+        self.restart = restart
         self.logger = logger
         launchOptions = Mutex(settings.launchOptions.without(try? SettingsFile(directory: settings.data)))
     }
@@ -119,8 +121,13 @@ final class LiveSettings: LimitOperations {
         // A figure belongs to the new settings.
         notes += await enforce(since: old)
         guard let figures else { return notes }
-        if (try? await bill.enter(figures)) == nil { notes.append("The figure cannot be saved yet; check the disk.") }
+        let correctsLedger = try? await bill.enter(figures)
+        if correctsLedger == nil { notes.append("The figure cannot be saved yet; check the disk.") }
         await tellRemaining()
+        if correctsLedger == true {
+            notes.append("This replaces the restore's estimate. The node starts again for that, which ends its longer downloads.")
+            restart.request()
+        }
         return notes
     }
 

@@ -113,7 +113,7 @@ extension NodeRunner {
         )
         let liveSettings = LiveSettings(
             settings, limits: limits, bill: bill, inbox: inbox, allowance: allowance, server: server,
-            cardUpdater: cardUpdater, alerts: alerts, logger: logger)
+            cardUpdater: cardUpdater, alerts: alerts, restart: innerRestart, logger: logger)
         return Network(
             httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,
             datagrams: datagrams,

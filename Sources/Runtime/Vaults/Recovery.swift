@@ -34,6 +34,9 @@ final class Recovery: RecoveryOperations {
         view.isKeyShown = isKeyShown.withLock(\.self)
         let changes = vault.changeCount
         let (state, isInService) = (catchUp.current.state, catchUp.current.isInService)
+        if state.spending?.isEstimate(inPeriodUntil: overlay.ledger.state.period.ends) == true {
+            view.isUsedEstimated = true
+        }
         let readable = Set(buckets.store.stores.filter(\.value.bucket.isReadable).keys)
         vault.shared.withLock { shared in
             view.holders = isBanned || !isInService ? [] : shared.holders.map(\.node)

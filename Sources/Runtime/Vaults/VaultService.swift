@@ -119,10 +119,10 @@ final class VaultService: Service {
     private func update(_ progress: inout Progress, _ candidates: [Member], _ ledger: LedgerState) async {
         let (usage, start, last) = (context.allowance.usage, worker.now, shared.withLock(\.version))
         let bound = SpendingBound(
-            spent: usage.spent.sum + usage.reserved.sum, of: context.settings.current.strictestLimit,
+            spent: usage.spent.sum, reserved: usage.reserved.sum, of: context.settings.current.strictestLimit,
             rate: max(.zero, usage.spent.sum - (last == nil ? usage.spent.sum : progress.spent ?? usage.spent.sum)),
             periodEnds: ledger.period.ends,
-            today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum + usage.reserved.sum) } },
+            today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum) } },
             after: last?.note.bound)
         progress.spent = usage.spent.sum
         progress.mark = context.settings.current.strictestLimit.map {

@@ -152,7 +152,7 @@ struct AllowanceCommand: AsyncParsableCommand {
             try LocalNode.correct(request, Settings(environment: ProcessInfo.processInfo.environment, data: data))
         } else {
             let _: UsedRequest = try await commonOptions.data.daemon().tell(AdminAPI.Path.used, request)
-            Terminal.remark("The node starts again for this, which takes a few seconds.")
+            Terminal.remark("The node starts again for this, which takes a few seconds, and ends its longer downloads.")
         }
         try commonOptions.show(request) { Terminal.print("\($0.used.printable) count as sent in this period.") }
     }

@@ -32,7 +32,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How much the node has sent in this period. Default for a backup: its whole share.", valueName: "bytes"))
+            "How much the node has sent in this period. Default: an estimate, or for a backup its whole share.", valueName: "bytes"))
     var used: String?
 
     @Flag(help: "Keep the backup's state, although members have a newer one.")
@@ -76,9 +76,9 @@ struct RestoreCommand: AsyncParsableCommand {
         Terminal.print("Node \(node.id) is in \(directory).")
         Terminal.remark(
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
-        if let used, used < node.used {
+        if node.isFigureTooLow {
             Terminal.remark(
-                "That is more than --used, because the node's own records say that it may have sent so much. If you are sure of your figure, enter it with `\(program) allowance --used`."
+                "That is more than --used, because the node's own records show that it had sent more. If you are sure of your figure, enter it with `\(program) allowance\(try data.option()) --used`."
             )
         }
         for sentence in remarks + node.gaps { Terminal.remark(sentence) }

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from harness import shows
+from harness import console, shows
 from harness.figures import Broken, Figures
 from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, until
 from harness.scenes import ScenePlan, single
@@ -420,6 +420,40 @@ def with_source(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("alarms of lost files", node.log.read_text().count("lostFiles"), 0)
 
 
+def owners_figure(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    """The vault's estimate is 400 MB ahead of the 2 GB that the node has sent."""
+    (node, member), backup = nodes, str(folder / "old.tar")
+    key = node.succeed("recovery-key")
+    wait_until_saved(node, 1)
+    node.succeed("backup", backup)
+    node.stop()
+    node.succeed("allowance", "--used", "2GB")
+    start(node)
+
+    def counted() -> int:
+        """In hundreds of MB, once the node has caught up."""
+        until(TIMEOUT, lambda: node.command("account", "token", "job").returncode == 0, "it takes changes")
+        wait_until_saved(node, 1)
+        return node.ask("status")["used"] // 10**8
+
+    def restored(*options: str) -> tuple[bool, int]:
+        erase(node)
+        outcome = restore(node, key, *options)
+        start(node)
+        return "more than --used" in outcome.stderr, counted()
+
+    counted()
+    figures.expect("with the true figure: doubted, counted", restored("--from", member.url, "--used", "2GB"), (False, 20))
+    figures.expect("  also from an older backup", restored("--used", "2GB", backup), (False, 20))
+    figures.expect("with the wrong unit", restored("--from", member.url, "--used", "2MB"), (True, 24))
+    node.succeed("allowance", "--provider-shows", "2GB")
+    until(TIMEOUT, lambda: (console.value_at("status", node.data) or {}).get("used", 0) // 10**8 == 20, "the provider's figure counts")
+    parts = node.ask("allowance")["outlook"]["parts"]
+    figures.expect("  also for the machine", (parts["usedByNode"] + parts["usedByOthers"]) // 10**8, 20)
+    counted()
+    figures.expect("from an older backup with too low a figure", restored("--used", "1GB", backup)[1], 24)
+
+
 def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) -> ScenePlan:
     def measure(program: str, folder: Folder, figures: Figures) -> None:
         with Network(program, PLANS[:count], folder.path, SmallNode, TIMEOUT) as network:
@@ -430,5 +464,5 @@ def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) ->
 
 SCENES = [
     with_nodes(5, with_key), with_nodes(3, from_backup), with_nodes(3, withdrawals_while_waiting),
-    with_nodes(2, without_copies), with_nodes(2, renewed_links), with_nodes(2, with_source),
+    with_nodes(2, without_copies), with_nodes(2, renewed_links), with_nodes(2, with_source), with_nodes(2, owners_figure),
 ]  # fmt: skip
