@@ -136,6 +136,14 @@ import Testing
                 + "cellar (\(other.description.prefix(12))), stays.")
     }
 
+    @Test func `leaving does not say that a service stays stopped`() {
+        let remark = LeaveCommand.remark(onLinksAt: "http://x:1", hasPosted: true, isService: true)
+        #expect(remark.contains("when the service has started this node again") && !remark.contains("you start"))
+        #expect(
+            LeaveCommand.sentence(LeavingView(left: 0, of: 0), isService: true)
+                == "This node has left; it held nothing for others.")
+    }
+
     @Test func `leaving says which links stop working, and until when`() {
         let start = "Links that begin with http://x:1 stop working. "
         let end = " Links that begin with another member's URL go on working."

@@ -199,7 +199,7 @@ import Testing
         low.outlook?.leastToAnswer = ByteCount(824_400_000 as Int64)
         let end =
             "until \(HumanReadable.time(Self.end)), even for redirects and errors: until then, this node does not answer "
-            + "readers at all. To send them to other nodes, use `node allowance "
+            + "readers at all. To answer them again, use `node allowance "
         #expect(
             StatusCommand.lines(low)[2] == "- This month's share is used up \(end)--share 830MB` or a higher limit.")
         low.outlook?.allowance = .megabytes(800)

@@ -78,7 +78,7 @@ struct AllowanceWarning {
         guard !options.isEmpty else { return nil }
         let what = least == nil ? "Today's limit" : "This \(period)'s share"
         return "\(what) is used up until \(HumanReadable.time(ends)), even for redirects and errors: until then, this "
-            + "node does not answer readers at all. To send them to other nodes, use `\(program) allowance\(option) "
+            + "node does not answer readers at all. To answer them again, use `\(program) allowance\(option) "
             + "\(options.joined(separator: " "))` or a higher limit."
     }
 

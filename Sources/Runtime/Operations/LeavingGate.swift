@@ -46,8 +46,7 @@ final class LeavingGate: Sendable {
             guard gate.leaves == 0 else {
                 throw AdminError(
                     .conflict,
-                    "This node is leaving its network and then stops; start it with `\(program) run` after that, and try "
-                        + "again.")
+                    "This node is leaving its network; try again when it has left, and you or its service have started it again.")
             }
             gate.inside += 1
         }
@@ -107,7 +106,7 @@ final class LeavingGate: Sendable {
         guard await waiting.value(for: .left, within: limit + shutdownDeadline, start: start) == nil else { return }
         throw AdminError(
             .failed,
-            "The node has not left its network in time. It keeps trying, and stops when it has; wait for that, or stop "
+            "The node has not left its network in time. It keeps trying until it has; wait for that, or stop "
                 + "it and run `\(program) leave --now`.")
     }
 }

@@ -112,9 +112,10 @@ final class DamagedFileRegistry: Sendable {
         let others = names.count > 1 ? " and \(names.count - 1) more" : ""
         alerts.raise(
             .damagedFiles,
-            "The disk has changed parts of “\(FileNameCheck.excerpt(first))”\(others); they are not sent, and are fetched "
-                + "again from other nodes. Check the disk"
-                + (files.contains(where: \.isOwn) ? "; if no other node has them, post the file again." : "."))
+            "The disk has changed parts of “\(FileNameCheck.excerpt(first))”\(others); they are not sent. Check the disk"
+                + (files.contains(where: \.isOwn)
+                    ? ", and post the file again, unless `\(program) show` lists a copy from which the node can repair it."
+                    : ". The node repairs its copy if a member has the file."))
     }
 
     private func tellUnreadable(_ state: State) {

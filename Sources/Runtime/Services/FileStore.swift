@@ -328,7 +328,7 @@ final class FileStore: Sendable {
             alerts.raise(
                 .diskFailing,
                 "The file \(file) cannot be read from the disk without errors; check the disk"
-                    + (isOwn ? ", and post the file again." : "; it is fetched again."))
+                    + (isOwn ? ", and post the file again." : "; it is fetched again if a member has it."))
         }
         guard manifests.contains(file) else { return inbox.post(.file(.damaged(file))) }
         guard let manifest = manifest(of: file) else { return }
@@ -346,7 +346,7 @@ final class FileStore: Sendable {
         let isNews = damages.note(pieces, of: manifest, isOwn: isOwn, isTold: isTold)
         if isTold, isNews {
             logger.warning(
-                "The disk has changed a piece of a file; it is fetched again.",
+                "The disk has changed a piece of a file.",
                 metadata: ["file": "\(file)", "piece": "\(pieces.lowerBound)"])
         }
         inbox.post(.file(.checked(file, pieces, isSound: false)))

@@ -25,7 +25,7 @@ struct MonthSummary {
             : " The node’s owner can raise the limits."
         let consequence =
             hasMembers
-            ? "Readers whom this node cannot serve go to other nodes."
+            ? "Readers whom this node cannot serve go to other nodes, if these have the file."
             : "Readers whom this node cannot serve have to come back later."
         let verdict = allowance.verdict
         return """

@@ -13,7 +13,7 @@ extension Visit {
         let (publication, snapshot) = (try ownPublication(), try await site.node.recent())
         let path = "/-/files/\(publication.id)"
         let withdrawal = Markup.section(
-            "Withdraw", "Its links stop working, and other nodes delete their copies.",
+            "Withdraw", "Its links stop working, and any copies on other nodes are deleted.",
             button("Withdraw this file", to: path + "/withdraw", asking: "Withdraw “\(publication.name)” for good?"))
         guard let link = publication.link(in: snapshot), let posting = publication.posting(in: snapshot) else {
             let isDenied = site.library.isDenied(publication.file) && !publication.isWithdrawn
@@ -71,7 +71,7 @@ extension Visit {
             $0 == .draft ? "This is a draft: it is on no page and in no feed." : "This appears on \(time)."
         }
         return sentence.map {
-            #"<p class="notice">\#($0) Its link works already. Other nodes make copies once it is public.</p>"#
+            #"<p class="notice">\#($0) Its link works already. Other nodes make no copies until it is public.</p>"#
         }
     }
 

@@ -113,7 +113,7 @@ enum Notice: String {
         switch self {
         case .saved: "Your changes are saved."
         case .posted: "Your upload is published."
-        case .withdrawn: "The file is withdrawn. Other nodes delete their copies."
+        case .withdrawn: "The file is withdrawn. Any copies on other nodes are deleted."
         case .shared: "The file is off your pages. Its copies stay, since the same content is also published here."
         case .removed: "It is removed."
         case .joined: "This node is now a member of that network."

@@ -18,6 +18,11 @@ enum PackagedService {
         data == Settings.packagedData && access(unit, F_OK) == 0 && access("/run/systemd/system", F_OK) == 0
     }
 
+    /// The command that starts the node of this directory, in backticks.
+    static func start(_ data: String, option: String) -> String {
+        runs(data) ? "`sudo systemctl start potluck`" : "`\(program) run\(option)`"
+    }
+
     /// Lets the service wait for a node that root is about to create. Its folder may have been lost with the earlier node,
     /// and `systemctl stop` ends the waiting too. If a step fails, `waitUntilItRuns` says so later.
     static func expectNode(in data: DataOption) throws {

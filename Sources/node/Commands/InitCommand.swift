@@ -25,6 +25,9 @@ struct InitCommand: AsyncParsableCommand {
         if LocalNode.exists(in: settings.data), !new.isEmpty {
             throw CommandError(Self.sentence(on: new, settings, option: try options.data.option()))
         }
+        if LocalNode.exists(in: settings.data), PackagedService.runs(settings.data) {
+            throw CommandError("There is already a node in \(settings.data); `\(program) status` shows how it is doing.")
+        }
         let id = try await options.data.addingOptionToErrors {
             try LocalNode.initialise(settings, overrides: options.overrides)
         }
@@ -46,8 +49,9 @@ struct InitCommand: AsyncParsableCommand {
     /// The error message if there is a node already. This command cannot change the settings of an existing node, so
     /// the message explains how to change them.
     static func sentence(on overrides: [String: String], _ settings: Settings, option: String = "") -> String {
-        "There is already a node in \(settings.data); to change its settings, write \(Settings.lines(saying: overrides)) "
-            + "into \(settings.file), and restart it with `\(program) run\(option)`; to create another node, choose another "
+        let restart = PackagedService.runs(settings.data) ? "restart" : "run"
+        return "There is already a node in \(settings.data); to change its settings, write \(Settings.lines(saying: overrides)) "
+            + "into \(settings.file), and restart it with `\(program) \(restart)\(option)`; to create another node, choose another "
             + "directory with --data."
     }
 }

@@ -8,15 +8,15 @@ import Runtime
 struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
-        abstract: "Leave the network: hand over the copies held for others, then stop.",
+        abstract: "Leave the network: hand over the copies held for others, and go on alone.",
         discussion: """
-            To stop the node without leaving its network, press Ctrl-C where it runs instead. On a terminal, this command \
+            To stop the node without leaving its network, stop its service or press Ctrl-C instead. On a terminal, this command \
             first explains what will change, and asks before it does anything.
 
             The node first hands the copies that it holds for others to other members, for as long as --within allows. Then \
             it tells the members that it leaves, and stops. From then on it is in a private network of its own. It keeps \
-            its identity, its record of the allowance and the files posted here, and forgets the rest. Start it again with \
-            `\(program) run`, or join another network with `\(program) join`.
+            its identity, its record of the allowance and the files posted here, and forgets the rest. A service starts it \
+            again by itself; otherwise use `\(program) run`. You can then join another network with `\(program) join`.
 
             Links that begin with this node's URL stop working. Links to files posted here work again when the node runs \
             again; links to other members' files work again when it rejoins their network. Links that begin with \
@@ -55,6 +55,7 @@ struct LeaveCommand: AsyncParsableCommand {
         if try await !daemon.answers(), LocalNode.exists(in: directory), !LocalNode.isRunning(in: directory) {
             return try leaveStopped(directory, option)
         }
+        let isService = PackagedService.runs(directory)
         // If no node answers, this request throws an error that says why.
         let status: StatusView = try await daemon.ask(AdminAPI.Path.status)
         let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
@@ -64,7 +65,7 @@ struct LeaveCommand: AsyncParsableCommand {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onlyHere: try await Self.onlyHere(files, daemon)),
-                Self.remark(onLinksAt: status.url, hasPosted: !posted.isEmpty),
+                Self.remark(onLinksAt: status.url, hasPosted: !posted.isEmpty, isService: isService), Self.losses,
                 posted.contains { $0.isPrivate == true } ? Self.privateFiles : nil,
                 status.networkName.map { Self.remark(onName: $0.name) },
                 status.isFounder ? Self.announcedChange : nil,
@@ -81,12 +82,12 @@ struct LeaveCommand: AsyncParsableCommand {
         let canCheck = access(directory + "/identity.key", R_OK) == 0
         guard try !canCheck || LocalNode.isAlone(in: directory) else {
             throw CommandError(
-                "The node stopped before it had left the network; start it with `\(program) run\(option)`, and run this command "
+                "The node stopped before it had left the network; start it with \(PackagedService.start(directory, option: option)), and run this command "
                     + "again.")
         }
         if status.isFounder { Terminal.remark(Self.change) }
-        Terminal.print(Self.sentence(came, files, in: directory, store: status.store))
-        guard PackagedService.runs(directory) else { return }
+        Terminal.print(Self.sentence(came, files, in: directory, store: status.store, isService: isService))
+        guard isService else { return }
         try await PackagedService.waitUntilItRuns(daemon)
         Terminal.remark("The service has started the node again, in a private network of its own.")
     }
@@ -95,7 +96,7 @@ struct LeaveCommand: AsyncParsableCommand {
         guard now else {
             throw CommandError(
                 "The node in \(directory) is not running, so it cannot hand over its copies; start it with "
-                    + "`\(program) run\(option)`, or leave without handing over with `\(program) leave\(option) --now`."
+                    + "\(PackagedService.start(directory, option: option)), or leave without handing over with `\(program) leave\(option) --now`."
             )
         }
         let (isFounder, posted) = (try LocalNode.isFounder(in: directory), try LocalNode.posted(in: directory))
@@ -103,7 +104,7 @@ struct LeaveCommand: AsyncParsableCommand {
         if try !LocalNode.isAlone(in: directory) {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
-                Self.remark(onLinksAt: "this node's URL", hasPosted: !posted.isEmpty),
+                Self.remark(onLinksAt: "this node's URL", hasPosted: !posted.isEmpty), Self.losses,
                 posted.contains(where: \.file.isPrivate) ? Self.privateFiles : nil,
                 isFounder ? Self.announcedChange : nil,
             ])
@@ -148,6 +149,7 @@ struct LeaveCommand: AsyncParsableCommand {
             + "working when this node has left."
     }
 
+    static let losses = "This node deletes the copies that it holds for others, and its unused invites end."
     static let privateFiles = """
         Private files stay within this network's members: their links go on working, but they get no copies in another network \
         until you post them again with --private and --to a list.
@@ -184,10 +186,11 @@ struct LeaveCommand: AsyncParsableCommand {
     }
 
     /// Explains which links stop working.
-    static func remark(onLinksAt url: String, hasPosted: Bool) -> String {
+    static func remark(onLinksAt url: String, hasPosted: Bool, isService: Bool = false) -> String {
+        let start = isService ? "the service has started this node again, within seconds" : "you start this node"
         let until =
             hasPosted
-            ? "Links to files posted here work again when you start this node. Links to other files work again when it "
+            ? "Links to files posted here work again when \(start). Links to other files work again when it "
                 + "rejoins that network."
             : "They work again when this node is in that network again."
         return
@@ -196,7 +199,7 @@ struct LeaveCommand: AsyncParsableCommand {
 
     /// - Parameter files: the files that the node knew before it left.
     static func sentence(
-        _ view: LeavingView, _ files: [FileView] = [], in directory: String = "", store: StoreView? = nil
+        _ view: LeavingView, _ files: [FileView] = [], in directory: String = "", store: StoreView? = nil, isService: Bool = false
     ) -> String {
         let done = view.elsewhere ?? view.of - view.left
         let onlyHere = view.onlyHere ?? 0
@@ -208,7 +211,7 @@ struct LeaveCommand: AsyncParsableCommand {
                 ? "\(HumanReadable.count(done, "file it held is", "files it held are")) still served by others"
                 : "\(done) of \(HumanReadable.count(view.of, "file", "files")) it held \(done == 1 ? "is" : "are") still served by others"
                     + rest(view, lost, files)
-        return "This node has left and stopped; \(handed)." + kept(onlyHere, view, files, directory, store)
+        return "This node has left\(isService ? "" : " and stopped"); \(handed)." + kept(onlyHere, view, files, directory, store)
     }
 
     /// Names the files that exist only in this node's data directory, or in its bucket.

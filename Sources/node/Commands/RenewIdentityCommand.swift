@@ -52,17 +52,17 @@ struct RenewIdentityCommand: AsyncParsableCommand {
         }
         try commonOptions.show(view) { view in
             Terminal.print("This node has a new identity: \(view.id)")
-            for remark in Self.remarks(on: view, isRunning: !isStopped, option: option) { Terminal.remark(remark) }
+            for remark in Self.remarks(on: view, isRunning: !isStopped, in: directory, option: option) { Terminal.remark(remark) }
         }
     }
 
     /// Advice for the operator.
-    static func remarks(on view: IdentityRenewalView, isRunning: Bool, option: String = "") -> [String] {
+    static func remarks(on view: IdentityRenewalView, isRunning: Bool, in data: String = "", option: String = "") -> [String] {
         var remarks = [
             isRunning
                 ? "The members that this node reaches exclude the old key (\(view.previous.short)) within seconds."
                 : "The members exclude the old key (\(view.previous.short)) once you start this node with "
-                    + "`\(program) run\(option)`.",
+                    + "\(PackagedService.start(data, option: option)).",
             "If the old key was stolen, ask the founder's operator to confirm the new one with "
                 + "`\(program) ban --undo \(view.id)`, so that the thief cannot dispute it.",
         ]

@@ -126,7 +126,7 @@ struct UnpostCommand: AsyncParsableCommand {
         guard view.deleted > 0 else { return false }
         try commonOptions.show(view) {
             Terminal.print(
-                "“\(folder)” is removed, with \(HumanReadable.count($0.deleted, "file", "files")); other nodes delete their copies, "
+                "“\(folder)” is removed, with \(HumanReadable.count($0.deleted, "file", "files")); any copies on other nodes are deleted, "
                     + "unless the same content has another name here."
             )
         }

@@ -214,7 +214,7 @@ import Testing
         try await withTroubles(1, pieces: Bitfield(count: 1, full: true)) { fileStore, _, alerts, holdings in
             fileStore.unreadable(holdings[0].file, DamagedPiece(0), isOwn: true)
             let alert = alerts.current.first { $0.kind == .damagedFiles }
-            #expect(alert?.sentence.hasSuffix("if no other node has them, post the file again.") == true)
+            #expect(alert?.sentence.contains("not sent. Check the disk, and post the file again, unless") == true)
         }
     }
 
@@ -225,8 +225,8 @@ import Testing
             for holding in holdings { fileStore.unreadable(holding.file, DamagedPiece(0), isOwn: false) }
             #expect(
                 alerts.current.map(\.sentence) == [
-                    "The disk has changed parts of “film 0” and 1 more; they are not sent, and are fetched again from other "
-                        + "nodes. Check the disk."
+                    "The disk has changed parts of “film 0” and 1 more; they are not sent. Check the disk. The node repairs "
+                        + "its copy if a member has the file."
                 ])
             fileStore.stored(0..<1, of: holdings[0].file)
             #expect(alerts.current.map(\.kind) == [.damagedFiles])

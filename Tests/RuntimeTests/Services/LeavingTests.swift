@@ -269,7 +269,7 @@ import Transport
         let late = try await #require(throws: AdminError.self) {
             try await leaving.wait(atMost: .zero, shutdownDeadline: .milliseconds(10)) {}
         }
-        #expect(late.sentence.contains("stops when it has") && late.sentence.contains("node leave --now"))
+        #expect(late.sentence.contains("keeps trying until it has") && late.sentence.contains("node leave --now"))
         #expect(throws: AdminError.self) { try leaving.enter() }
         // A second request to leave waits for the same end.
         try leaving.close()
