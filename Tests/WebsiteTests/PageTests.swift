@@ -29,6 +29,19 @@ struct PageTests {
         }
     }
 
+    @Test(arguments: [AccountRequest.Action.reset, .remove])
+    func `a change of an account names the access that it ends`(action: AccountRequest.Action) async throws {
+        _ = try await site.person("ben")
+        for _ in 0..<2 { _ = try await site.website.perform(TokenRequest(.add, account: "ben", token: nil)) }
+        #expect(
+            try await site.website.perform(AccountRequest(action, name: "ben")).ended == [
+                "2 tokens have ended; build jobs cannot publish until they get a new one.", "1 browser is signed out.",
+            ])
+        #expect(try await site.website.perform(AccountRequest(.add, name: "carl")).ended == nil)
+        let page = try await olga.submit("/-/accounts", ["action": "reset", "name": "carl"]).text
+        #expect(page.contains("The earlier link for choosing a password has ended."))
+    }
+
     @Test func `an SVG file is refused as an image`() async throws {
         let page = try await olga.publish("a.mp3", "a").page
         #expect(try await olga.submitParts(page, file: ("cover.png", Array("<svg/>".utf8))).status == .badRequest)

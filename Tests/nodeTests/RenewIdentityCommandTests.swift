@@ -15,11 +15,13 @@ import Testing
                 "The members that this node reaches exclude the old key (\(old.short)) within seconds.",
                 "If the old key was stolen, ask the founder's operator to confirm the new one with "
                     + "`node ban --undo \(new)`, so that the thief cannot dispute it.",
+                "The old recovery key and unused invites have ended, and people have to sign in to the website again. Run "
+                    + "`node recovery-key`, and make a new backup.",
             ])
         (view.privateFiles, view.wasDeputy) = (2, true)
         let remarks = RenewIdentityCommand.remarks(on: view, isRunning: false, option: " --data /srv/p")
-        #expect(remarks.count == 4 && remarks[0].hasSuffix("once you start this node with `node run --data /srv/p`."))
-        #expect(remarks[2].hasSuffix("`node network --add-deputy \(new)`."))
-        #expect(remarks[3].contains("2 private files; `node post --data /srv/p --private --replace <file>`"))
+        #expect(remarks.count == 5 && remarks[0].hasSuffix("once you start this node with `node run --data /srv/p`."))
+        #expect(remarks[3].hasSuffix("`node network --add-deputy \(new)`."))
+        #expect(remarks[4].contains("2 private files; `node post --data /srv/p --private --replace <file>`"))
     }
 }

@@ -54,6 +54,22 @@ extension Records {
         accessLinks.removeAll { $0.account == name }
     }
 
+    /// A sentence for each kind of access that earlier records have and these lack; nil if there is none.
+    public func accessEnded(since old: Records, at now: WallTime) -> [String]? {
+        let tokens = old.tokens.all.count { self.tokens[$0.key] == nil }
+        let sessions = old.sessions.all.count { self.sessions[$0.key] == nil && $0.expires > now }
+        let links = old.accessLinks.all.filter { accessLinks[$0.key] == nil && $0.expires > now }
+        let sentences = [
+            tokens > 0
+                ? "\(HumanReadable.count(tokens, "token has", "tokens have")) ended; build jobs cannot publish until they get a new one."
+                : nil,
+            sessions > 0 ? "\(HumanReadable.count(sessions, "browser is", "browsers are")) signed out." : nil,
+            links.contains { $0.account != nil } ? "The earlier link for choosing a password has ended." : nil,
+            links.contains { $0.isForOwner == true } ? "The link for the owner's first sign-in has ended." : nil,
+        ].compactMap(\.self)
+        return sentences.isEmpty ? nil : sentences
+    }
+
     /// - Parameter account: nil for an invite.
     /// - Returns: the link's path.
     public mutating func addAccessLink(

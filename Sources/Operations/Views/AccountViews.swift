@@ -46,6 +46,8 @@ public struct AccountView: Codable, Equatable, Sendable {
     /// After an account was added or reset: the link at which its password can be set, once.
     public var link: String?
     public var linkExpires: WallTime?
+    /// After a change: a sentence for each kind of access that has ended with it; nil if none has.
+    public var ended: [String]?
 
     public init(
         name: String, role: AccountRole, hasPassword: Bool, limits: AccountLimits, files: Int, stored: ByteCount,

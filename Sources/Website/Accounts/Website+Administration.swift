@@ -12,12 +12,15 @@ extension Website: AccountAdministration {
     public func perform(_ request: AccountRequest) async throws -> AccountView {
         let (snapshot, now) = (try await node.current(), now())
         guard request.action != .remove else {
-            let account = try library.records.account(named: request.name)
-            let view = view(of: account, library.records, snapshot)
+            let before = library.records
+            let account = try before.account(named: request.name)
+            var view = view(of: account, before, snapshot)
             try await library.remove(account)
+            view.ended = library.records.accessEnded(since: before, at: now)
             return view
         }
         return try await library.change { records in
+            let before = records
             var (account, path) = (Account(name: "", role: .owner, limits: AccountLimits()), String?.none)
             if request.action == .welcome {
                 path = try records.addOwnersLink(at: now)
@@ -36,6 +39,7 @@ extension Website: AccountAdministration {
             }
             records.endOwnersLinkIfOwned()
             var view = self.view(of: account, records, snapshot)
+            view.ended = records.accessEnded(since: before, at: now)
             view.link = snapshot.signInURL + (path ?? records.addAccessLink(for: account.name, at: now))
             view.linkExpires = now + AccessLink.lifetime
             return view

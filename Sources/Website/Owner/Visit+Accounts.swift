@@ -13,14 +13,14 @@ extension Visit {
         "This link works only on the node’s own machine (localhost). Others can sign in once the node has https."
 
     /// - Parameter link: a link that was just made. It is shown only once.
-    func accountsPage(showing link: (title: String, url: String)? = nil) async throws -> WebResponse {
+    func accountsPage(showing link: (title: String, url: String)? = nil, ended: [String]? = nil) async throws -> WebResponse {
         let (records, snapshot) = (site.library.records, try await site.node.recent())
         let (accounts, pages) = paginate(records.accounts.all.sorted { $0.name < $1.name })
         let items = accounts.map { item(for: site.view(of: $0, records, snapshot)) }
         let new: Markup? = link.map {
             .section(
                 $0.title, "Send it privately. It works once, within a week.",
-                "\(markup: .copyable("Link", $0.url))\(markup: .warning($0.url.hasPrefix("https:") ? nil : Self.onlyLocal))"
+                "\(markup: .copyable("Link", $0.url))\(markup: .warning($0.url.hasPrefix("https:") ? nil : Self.onlyLocal))\(markup: .warning(ended?.joined(separator: " ")))"
             )
         }
         let waiting = records.accessLinks.all.count { $0.account == nil && $0.expires > site.now() }
@@ -61,8 +61,8 @@ extension Visit {
         func action(_ label: String, _ action: String, _ question: String) -> Markup {
             button(label, to: Self.accountsPath, [("action", action), ("name", view.name)], asking: question)
         }
-        let reset = action("Reset the password", "reset", "End the password and the sessions of \(view.name)?")
-        let remove = action("Remove", "remove", "Remove \(view.name) with its pages and feeds? Its files stay posted.")
+        let reset = action("Reset the password", "reset", "End the password, the sessions and the tokens of \(view.name)?")
+        let remove = action("Remove", "remove", "Remove \(view.name) with its tokens, pages, feeds and paths? Its files stay posted.")
         let others: Markup = #"<div class="actions">\#(each: [reset, remove])</div>"#
         let limits: Markup =
             "\(markup: .hidden("name", view.name))\(markup: fields(for: view.limits, in: "limits", of: view.name))"
@@ -128,7 +128,7 @@ extension Visit {
             }
         case "reset":
             let view = try await site.perform(AccountRequest(.reset, name: other(name)))
-            return try await accountsPage(showing: ("A link for \(view.name) to choose a password", view.link ?? ""))
+            return try await accountsPage(showing: ("A link for \(view.name) to choose a password", view.link ?? ""), ended: view.ended)
         case "remove":
             _ = try await site.perform(AccountRequest(.remove, name: other(name)))
             return .redirect(to: Self.accountsPath, .removed)

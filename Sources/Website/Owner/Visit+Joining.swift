@@ -40,7 +40,7 @@ extension Visit {
         }
         let supported: [Markup] = view.supported.map {
             let stop = action(
-                "Stop", "stop-support", on: "\($0.node.id)", asking: "Stop serving the files of “\($0.node.shown)”?")
+                "Stop", "stop-support", on: "\($0.node.id)", asking: "Stop serving the files of “\($0.node.shown)”, and delete them here?")
             return "<li><bdi>\($0.node.shown)</bdi>\(markup: stop)<p>\($0.sentence())</p></li>"
         }
         let change =
@@ -67,7 +67,7 @@ extension Visit {
         return .section(
             "Join another network",
             snapshot.facts.ownApplication?.sentence()
-                ?? "Paste an invite from one of its members. Your files and links stay.",
+                ?? "Paste an invite from one of its members. Your files and links stay; your unused invites for other nodes end.",
             postForm(to: Self.networkPath, fields, button: "Join"))
     }
 

@@ -88,7 +88,7 @@ struct AccountCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Remove an account with its pages, feeds and stable names. Its files stay posted.")
+            abstract: "Remove an account with its tokens, pages, feeds, paths and stable names. Its files stay posted.")
 
         @Argument(help: "The account's name.")
         var name: String
@@ -138,10 +138,11 @@ struct AccountCommand: AsyncParsableCommand {
         let daemon = try options.data.daemon()
         let account: AccountView = try await daemon.tell(AdminAPI.Path.accounts, request)
         try options.show(account) { account in
+            defer { for sentence in account.ended ?? [] { Terminal.remark(sentence) } }
             guard let link = account.link, let expires = account.linkExpires else {
                 let files = HumanReadable.count(account.files, "file stays", "files stay")
                 let advice = " Its \(files) posted until you use `\(program) unpost\(daemon.option)`."
-                return Terminal.print("The account “\(account.name)” is removed." + (account.files > 0 ? advice : ""))
+                return Terminal.print("The account “\(account.name)” is removed, with its pages, feeds, paths and stable names." + (account.files > 0 ? advice : ""))
             }
             Terminal.print(link)
             Terminal.remark(

@@ -152,6 +152,7 @@ struct JoinCommand: AsyncParsableCommand {
     }
 
     static func join(_ peer: String, through daemon: DaemonClient) async throws {
+        let invites: [InviteUsageView] = (try? await daemon.ask(AdminAPI.Path.invites)) ?? []
         let joined: JoinResult = try await daemon.tell(AdminAPI.Path.network, JoinNetworkRequest(peer: peer))
         let members = HumanReadable.count(joined.memberCount, "member", "members")
         let name = joined.peerName.printable
@@ -161,6 +162,10 @@ struct JoinCommand: AsyncParsableCommand {
                 : "Joined through \(name): the network has \(members).")
         if joined.hasRejoined == true {
             Terminal.remark("It has reached \(name), and has learned the members' present addresses.")
+        }
+        if !joined.wasMember, !invites.isEmpty {
+            let count = HumanReadable.count(invites.count, "unused invite of this node has", "unused invites of this node have")
+            Terminal.remark("\(count) ended; `\(program) invite\(daemon.option)` makes one for this network.")
         }
         if let advice = joined.advice { Terminal.print(advice) }
         if !joined.wasMember { await Self.checkLinks(through: daemon) }

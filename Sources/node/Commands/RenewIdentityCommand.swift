@@ -12,7 +12,7 @@ struct RenewIdentityCommand: AsyncParsableCommand {
             other members exclude every node that runs with the old key. This cannot be undone.
 
             The node keeps its name, its record of the allowance, its files and their links, and its bans. Members that it \
-            has invited stay. Invites that were not used yet end. The node gets a new ID, so members that have it on a list \
+            has invited stay. Unused invites and the old recovery key end. The node gets a new ID, so members that have it on a list \
             in their node.yaml have to change that.
 
             A running node stops for a moment, and gives its downloads ten seconds to end. If the node is not running, the \
@@ -65,6 +65,8 @@ struct RenewIdentityCommand: AsyncParsableCommand {
                     + "\(PackagedService.start(data, option: option)).",
             "If the old key was stolen, ask the founder's operator to confirm the new one with "
                 + "`\(program) ban --undo \(view.id)`, so that the thief cannot dispute it.",
+            "The old recovery key and unused invites have ended, and people have to sign in to the website again. Run "
+                + "`\(program) recovery-key\(option)`, and make a new backup.",
         ]
         if view.wasDeputy {
             remarks.append(

@@ -183,6 +183,7 @@ struct SourceCommand: AsyncParsableCommand {
                 AdminAPI.Path.sources, SourceRequest(name: name.lowercased(), source: nil))
             try commonOptions.show(view) {
                 Terminal.print("The source “\($0.name)” is removed; \($0.source.place) is unchanged.")
+                Terminal.remark("Its paths stop working, and any copies of its files on other nodes are deleted.")
             }
         }
     }
