@@ -1,10 +1,13 @@
-"""Disks that are slow, or want to sleep."""
+"""Disks that are slow or nearly full, or want to sleep."""
 
+import os
 import re
+import subprocess
 import time
 from pathlib import Path
 
 from harness.fast_clock import FastClock
+from harness.figures import Skipped
 from harness.lan import must
 from harness.network import Node, until
 from harness.scenes import Tier, named, separate
@@ -43,6 +46,29 @@ def slow(scene: Scene) -> None:
         hangs.unlink()
 
 
+def nearly_full(scene: Scene) -> None:
+    """`status` warns while small files still fit."""
+    if os.geteuid() != 0:
+        raise Skipped("a small disk takes root")
+    [node] = scene.network("anna")
+    files, small = node.data / "files", scene.folder / "small.bin"
+    node.stop()
+    subprocess.run(["mount", "--types", "tmpfs", "--options", "size=100m,mode=700", "tmpfs", files], check=True)
+    try:
+        node.start()
+        until(TIMEOUT, node.is_up, "it runs")
+        scene.expect("with room", node.troubles("diskNearlyFull"), [])
+        (files / "filler").write_bytes(bytes(80 << 20))
+        until(TIMEOUT, lambda: "is nearly full" in node.succeed("status"), "`status` names the disk")
+        write(small, 100_000)
+        scene.expect("a small file is still posted", node.command("post", str(small)).returncode, 0)
+        (files / "filler").unlink()
+        until(TIMEOUT, lambda: not node.troubles("diskNearlyFull"), "the warning ends")
+    finally:
+        node.stop()
+        subprocess.run(["umount", "--lazy", files], check=True)
+
+
 def written(node: Node) -> int:
     return int(re.findall(r"\nwrite_bytes: (\d+)", Path(f"/proc/{node.process.pid}/io").read_text())[0])
 
@@ -70,4 +96,4 @@ def idle(scene: Scene) -> None:
     scene.expect("the members that answer", [alive(node) for node in nodes], [1, 1, 0])
 
 
-SCENES = [*separate(setup, named(slow)), *separate(setup, named(idle), tier=Tier.LONG)]
+SCENES = [*separate(setup, named(slow, nearly_full)), *separate(setup, named(idle), tier=Tier.LONG)]

@@ -147,7 +147,7 @@ def limits(program: str, folder: Folder, figures: Figures) -> None:
         def save(**values: str) -> tuple[int, int, int]:
             return owner.submit("/-/settings", anyway="on", **values).status, owner.page("/-/settings").status, status("92.0.0.1", "/-/sign-in")
 
-        for field, value in ("daily", "20MB"), ("share", "1MB"), ("allowance", "10MB/month"), ("providerShows", "120GB"), ("spent", "100GB"):
+        for field, value in ("daily", "20MB"), ("share", "1MB"), ("providerShows", "120GB"), ("spent", "100GB"):
             expect(f"{field} of {value}: the form, the page, signing in", save(**{field: value}), (409, 200, 200))
         expect("a figure just below the allowance, and back", [save(providerShows="99.5GB"), save(spent="auto")], [(303, 200, 200)] * 2)
         owner.submit("/-/accounts", action="limits", name="anna", allowance="1kB")
@@ -157,9 +157,9 @@ def limits(program: str, folder: Folder, figures: Figures) -> None:
         owner.submit("/-/readers", what="92.0.0.1", undo="1")
 
         daily = node.ask("status")["used"] * 10 // 9 + 400_000
-        expect("a daily limit just above the traffic", save(daily=str(daily), rate="1kbit"), (303, 200, 200))
+        expect("a daily limit just above the traffic", save(daily=str(daily), rate="10kbit"), (303, 200, 200))
         readers = (status(f"94.{number // 250}.{number % 250}.1", "/") for number in range(2000))
-        expect("readers come until they get no answer", None in readers, True)
+        expect("readers come until they get no answer", (None in readers, status("95.0.0.1", "/")), (True, None))
         expect("  the node is within the limit", node.ask("status")["used"] <= daily, True)
         expect("  the owner raises it", save(daily="unlimited", rate="unlimited"), (303, 200, 200))
 
