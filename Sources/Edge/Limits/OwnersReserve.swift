@@ -31,7 +31,9 @@ public final class OwnersReserve: Sendable {
     public static func room(under limits: AllowanceLimits, after usage: AllowanceSnapshot) -> ByteCount {
         func room(_ limits: AllowanceLimits, beside spent: ClassTotals) -> ByteCount {
             var used = spent + usage.reserved
-            for kind in [TrafficClass.serving, .replication] { used[kind] += limits.roomInPeriod(for: kind, beside: used) }
+            for kind in [TrafficClass.serving, .replication] {
+                used[kind] += limits.roomInPeriod(for: kind, beside: used)
+            }
             return limits.roomInPeriod(for: .answers, beside: used)
         }
         let today = limits.daily.map { room(AllowanceLimits(share: $0), beside: usage.today ?? usage.spent) }

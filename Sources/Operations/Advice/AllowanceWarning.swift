@@ -19,9 +19,11 @@ struct AllowanceWarning {
             return Problem(Problem.runningOut, sentence, end: "At the present pace, the share lasts.", page: .settings)
         }
         // Raising the share is no remedy for what a restore has only assumed.
-        let doubt = estimate.map {
-            "Too little is left for readers, since \($0) of the share of \(share) count as used. A restore has estimated "
-                + "that; enter your provider's figure with `\(program) allowance\(option) --used …`."
+        let isBoundByShare = today?.isBinding != true && outlook.limitedBy == nil
+        let doubt = (isBoundByShare ? estimate : nil).map {
+            "Too little is left for readers: \($0) of the share of \(share) count as used. After a restore, that may be "
+                + "too high, so enter your provider's figure with `\(program) allowance\(option) --used …`. If it is "
+                + "right, `\(program) allowance\(option)` says how to offer more."
         }
         return Problem(
             Problem.usedUp, doubt ?? sentence, end: "This node has allowance for its readers again.", page: .settings)

@@ -70,7 +70,9 @@ extension StatusView {
             "\(HumanReadable.count(waiting.count - first.count, "more node asks", "more nodes ask")) to join; `\(command)` lists all."
         let own = ownRequest.flatMap { $0.hasEnded ? $0.sentence(option: option) : nil }
         let rest = [
-            Problem("requests", waiting.count > first.count ? more : nil, end: "Few or no nodes ask to join now.", page: .network),
+            Problem(
+                "requests", waiting.count > first.count ? more : nil, end: "Few or no nodes ask to join now.",
+                page: .network),
             Problem("ownRequest", own, end: "This node's earlier request to join is no longer shown."),
         ]
         return (first + rest).compactMap(\.self)

@@ -126,6 +126,8 @@ public struct UnusualReadersView: Codable, Equatable, Sendable {
             isFlood
             ? "Even refusing them costs much traffic; drop these addresses in your firewall."
             : "\(condition), run `\(program) block\(option) \(arguments) --for 30d`."
-        return Problem("readers-\(id)", "\(finding) \(advice)", end: "A warning about readers who take much has ended.", page: .readers)
+        return Problem(
+            "readers-\(id)", "\(finding) \(advice)", end: "A warning about readers who take much has ended.",
+            page: .readers)
     }
 }

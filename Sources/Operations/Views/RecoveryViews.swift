@@ -15,7 +15,7 @@ public struct RecoveryView: Codable, Equatable, Sendable {
     /// The posted files that no source has, nor a member or bucket that answers, and their length.
     public var filesOnlyHere = 0
     public var bytesOnlyHere = ByteCount.zero
-    /// True if a restore has estimated what was sent in this period, and the owner has not corrected it.
+    /// True if the node was restored in this period, and what it had sent until then may be only an estimate.
     public var isUsedEstimated: Bool?
 
     public init() {}

@@ -41,7 +41,9 @@ public struct SupportView: Codable, Equatable, Sendable {
                 end: "The support of “\($0.node.shown)” needs no more attention.", page: .network)
         }
         let faulty = (mirrors ?? []).map {
-            Problem("mirror-\($0.id.short)", $0.problem, end: "The mirror \($0.mirror.url) needs no more attention.", page: .network)
+            Problem(
+                "mirror-\($0.id.short)", $0.problem, end: "The mirror \($0.mirror.url) needs no more attention.",
+                page: .network)
         }
         return (liars + ended + faulty).compactMap(\.self)
     }

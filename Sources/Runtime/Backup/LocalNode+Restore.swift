@@ -147,7 +147,8 @@ extension LocalNode {
             )
         }
         return RestoredNode(
-            id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, isFigureTooLow: isFigureTooLow, gaps: gaps,
+            id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends,
+            isFigureTooLow: isFigureTooLow, gaps: gaps,
             hasVault: vault.isKeptElsewhere)
     }
 

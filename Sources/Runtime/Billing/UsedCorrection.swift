@@ -43,7 +43,9 @@ struct UsedCorrection: Codable {
                 ledger.day = LedgerDay(day.period, before: before)
             }
             try database.write([.ledger(ledger)])
-            try VaultState.change(in: database) { ($0.correctedAt, $0.spending) = (SystemClock.wallTime.milliseconds, nil) }
+            try VaultState.change(in: database) {
+                ($0.correctedAt, $0.spending) = (SystemClock.wallTime.milliseconds, nil)
+            }
         }
         try database.set(nil, for: .usedCorrection)
     }

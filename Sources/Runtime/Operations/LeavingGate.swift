@@ -46,7 +46,8 @@ final class LeavingGate: Sendable {
             guard gate.leaves == 0 else {
                 throw AdminError(
                     .conflict,
-                    "This node is leaving its network; try again when it has left, and you or its service have started it again.")
+                    "This node is leaving its network; try again when it has left and runs again."
+                )
             }
             gate.inside += 1
         }

@@ -125,7 +125,9 @@ final class LiveSettings: LimitOperations {
         if correctsLedger == nil { notes.append("The figure cannot be saved yet; check the disk.") }
         await tellRemaining()
         if correctsLedger == true {
-            notes.append("This replaces the restore's estimate. The node starts again for that, which ends its longer downloads.")
+            notes.append(
+                "This replaces the restore's estimate. The node starts again for that, which ends its longer downloads."
+            )
             restart.request()
         }
         return notes

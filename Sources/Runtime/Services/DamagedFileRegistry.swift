@@ -114,7 +114,7 @@ final class DamagedFileRegistry: Sendable {
             .damagedFiles,
             "The disk has changed parts of “\(FileNameCheck.excerpt(first))”\(others); they are not sent. Check the disk"
                 + (files.contains(where: \.isOwn)
-                    ? ", and post the file again, unless `\(program) show` lists a copy from which the node can repair it."
+                    ? ", and post the file again, unless `\(program) show <file>` lists a copy from which the node can repair it."
                     : ". The node repairs its copy if a member has the file."))
     }
 

@@ -48,7 +48,8 @@ struct MachineCheck: Service {
 
     private func checkDisks() {
         for folder in folders {
-            guard let (free, size) = try? folder.space(), let sentence = Self.advice(on: folder.path, free: free, of: size)
+            guard let (free, size) = try? folder.space(),
+                let sentence = Self.advice(on: folder.path, free: free, of: size)
             else { continue }
             return alerts.raise(.diskNearlyFull, sentence)
         }

@@ -13,7 +13,9 @@ extension Visit {
         "This link works only on the node’s own machine (localhost). Others can sign in once the node has https."
 
     /// - Parameter link: a link that was just made. It is shown only once.
-    func accountsPage(showing link: (title: String, url: String)? = nil, ended: [String]? = nil) async throws -> WebResponse {
+    func accountsPage(showing link: (title: String, url: String)? = nil, ended: [String]? = nil) async throws
+        -> WebResponse
+    {
         let (records, snapshot) = (site.library.records, try await site.node.recent())
         let (accounts, pages) = paginate(records.accounts.all.sorted { $0.name < $1.name })
         let items = accounts.map { item(for: site.view(of: $0, records, snapshot)) }
@@ -61,8 +63,10 @@ extension Visit {
         func action(_ label: String, _ action: String, _ question: String) -> Markup {
             button(label, to: Self.accountsPath, [("action", action), ("name", view.name)], asking: question)
         }
-        let reset = action("Reset the password", "reset", "End the password, the sessions and the tokens of \(view.name)?")
-        let remove = action("Remove", "remove", "Remove \(view.name) with its tokens, pages, feeds and paths? Its files stay posted.")
+        let reset = action(
+            "Reset the password", "reset", "End the password, the sessions and the tokens of \(view.name)?")
+        let remove = action(
+            "Remove", "remove", "Remove \(view.name) with its tokens, pages, feeds and paths? Its files stay posted.")
         let others: Markup = #"<div class="actions">\#(each: [reset, remove])</div>"#
         let limits: Markup =
             "\(markup: .hidden("name", view.name))\(markup: fields(for: view.limits, in: "limits", of: view.name))"
@@ -128,7 +132,8 @@ extension Visit {
             }
         case "reset":
             let view = try await site.perform(AccountRequest(.reset, name: other(name)))
-            return try await accountsPage(showing: ("A link for \(view.name) to choose a password", view.link ?? ""), ended: view.ended)
+            return try await accountsPage(
+                showing: ("A link for \(view.name) to choose a password", view.link ?? ""), ended: view.ended)
         case "remove":
             _ = try await site.perform(AccountRequest(.remove, name: other(name)))
             return .redirect(to: Self.accountsPath, .removed)

@@ -40,7 +40,8 @@ extension Visit {
         }
         let supported: [Markup] = view.supported.map {
             let stop = action(
-                "Stop", "stop-support", on: "\($0.node.id)", asking: "Stop serving the files of “\($0.node.shown)”, and delete them here?")
+                "Stop", "stop-support", on: "\($0.node.id)",
+                asking: "Stop serving the files of “\($0.node.shown)”, and delete them here?")
             return "<li><bdi>\($0.node.shown)</bdi>\(markup: stop)<p>\($0.sentence())</p></li>"
         }
         let change =

@@ -38,7 +38,8 @@ extension Visit {
 
     private func markup(of group: SettingField.Group, _ settings: [SettingField]) -> Markup? {
         let (fields, isOpen): (Markup, Bool) = (
-            "\(each: settings.map(input))", refusal?.error.kind == .conflict || settings.contains { $0.key == refusal?.error.field }
+            "\(each: settings.map(input))",
+            refusal?.error.kind == .conflict || settings.contains { $0.key == refusal?.error.field }
         )
         return switch group {
         case .allowance: .section("How much to send", nil, fields)

@@ -44,7 +44,8 @@ extension Visit {
             Page(
                 title: "Your files",
                 lead: all.isEmpty && foldersSection == nil && posted == nil && steps == nil
-                    ? "Publish your first file. You get a link\(if: status.members.alive > 0, ", and other nodes make copies")." : nil,
+                    ? "Publish your first file. You get a link\(if: status.members.alive > 0, ", and other nodes make copies")."
+                    : nil,
                 content: """
                     \(markup: steps)\(markup: summary.markup)\(if: troubles > 0, warning)
                     \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(markup: foldersSection)\(if: !all.isEmpty, list)\(markup: posted)

@@ -3,6 +3,7 @@ import CoreFoundation
 import Foundation
 import Glibc
 import Operations
+import Primitives
 import Runtime
 
 /// The system service of the Debian package. It runs the node in `Settings.packagedData` once that node is created.

@@ -142,7 +142,9 @@ struct AccountCommand: AsyncParsableCommand {
             guard let link = account.link, let expires = account.linkExpires else {
                 let files = HumanReadable.count(account.files, "file stays", "files stay")
                 let advice = " Its \(files) posted until you use `\(program) unpost\(daemon.option)`."
-                return Terminal.print("The account “\(account.name)” is removed, with its pages, feeds, paths and stable names." + (account.files > 0 ? advice : ""))
+                return Terminal.print(
+                    "The account “\(account.name)” is removed, with its pages, feeds, paths and stable names."
+                        + (account.files > 0 ? advice : ""))
             }
             Terminal.print(link)
             Terminal.remark(

@@ -26,7 +26,8 @@ struct InitCommand: AsyncParsableCommand {
             throw CommandError(Self.sentence(on: new, settings, option: try options.data.option()))
         }
         if LocalNode.exists(in: settings.data), PackagedService.runs(settings.data) {
-            throw CommandError("There is already a node in \(settings.data); `\(program) status` shows how it is doing.")
+            throw CommandError(
+                "There is already a node in \(settings.data); `\(program) status` shows how it is doing.")
         }
         let id = try await options.data.addingOptionToErrors {
             try LocalNode.initialise(settings, overrides: options.overrides)
@@ -50,7 +51,8 @@ struct InitCommand: AsyncParsableCommand {
     /// the message explains how to change them.
     static func sentence(on overrides: [String: String], _ settings: Settings, option: String = "") -> String {
         let restart = PackagedService.runs(settings.data) ? "restart" : "run"
-        return "There is already a node in \(settings.data); to change its settings, write \(Settings.lines(saying: overrides)) "
+        return
+            "There is already a node in \(settings.data); to change its settings, write \(Settings.lines(saying: overrides)) "
             + "into \(settings.file), and restart it with `\(program) \(restart)\(option)`; to create another node, choose another "
             + "directory with --data."
     }

@@ -164,7 +164,8 @@ struct JoinCommand: AsyncParsableCommand {
             Terminal.remark("It has reached \(name), and has learned the members' present addresses.")
         }
         if !joined.wasMember, !invites.isEmpty {
-            let count = HumanReadable.count(invites.count, "unused invite of this node has", "unused invites of this node have")
+            let count = HumanReadable.count(
+                invites.count, "unused invite of this node has", "unused invites of this node have")
             Terminal.remark("\(count) ended; `\(program) invite\(daemon.option)` makes one for this network.")
         }
         if let advice = joined.advice { Terminal.print(advice) }

@@ -199,7 +199,8 @@ struct LeaveCommand: AsyncParsableCommand {
 
     /// - Parameter files: the files that the node knew before it left.
     static func sentence(
-        _ view: LeavingView, _ files: [FileView] = [], in directory: String = "", store: StoreView? = nil, isService: Bool = false
+        _ view: LeavingView, _ files: [FileView] = [], in directory: String = "", store: StoreView? = nil,
+        isService: Bool = false
     ) -> String {
         let done = view.elsewhere ?? view.of - view.left
         let onlyHere = view.onlyHere ?? 0
@@ -211,7 +212,8 @@ struct LeaveCommand: AsyncParsableCommand {
                 ? "\(HumanReadable.count(done, "file it held is", "files it held are")) still served by others"
                 : "\(done) of \(HumanReadable.count(view.of, "file", "files")) it held \(done == 1 ? "is" : "are") still served by others"
                     + rest(view, lost, files)
-        return "This node has left\(isService ? "" : " and stopped"); \(handed)." + kept(onlyHere, view, files, directory, store)
+        return "This node has left\(isService ? "" : " and stopped"); \(handed)."
+            + kept(onlyHere, view, files, directory, store)
     }
 
     /// Names the files that exist only in this node's data directory, or in its bucket.

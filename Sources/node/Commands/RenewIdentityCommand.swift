@@ -52,12 +52,16 @@ struct RenewIdentityCommand: AsyncParsableCommand {
         }
         try commonOptions.show(view) { view in
             Terminal.print("This node has a new identity: \(view.id)")
-            for remark in Self.remarks(on: view, isRunning: !isStopped, in: directory, option: option) { Terminal.remark(remark) }
+            for remark in Self.remarks(on: view, isRunning: !isStopped, in: directory, option: option) {
+                Terminal.remark(remark)
+            }
         }
     }
 
     /// Advice for the operator.
-    static func remarks(on view: IdentityRenewalView, isRunning: Bool, in data: String = "", option: String = "") -> [String] {
+    static func remarks(on view: IdentityRenewalView, isRunning: Bool, in data: String = "", option: String = "")
+        -> [String]
+    {
         var remarks = [
             isRunning
                 ? "The members that this node reaches exclude the old key (\(view.previous.short)) within seconds."

@@ -32,7 +32,8 @@ struct RestoreCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How much the node has sent in this period. Default: an estimate, or for a backup its whole share.", valueName: "bytes"))
+            "How much the node has sent in this period. Default: an estimate, or for a backup its whole share.",
+            valueName: "bytes"))
     var used: String?
 
     @Flag(help: "Keep the backup's state, although members have a newer one.")
