@@ -152,7 +152,7 @@ let package = Package(
 
         .target(
             name: "Website",
-            dependencies: ["Library", "Drawing", "XMLTree", "CZlib", crypto, cryptoExtras],
+            dependencies: ["Library", "Drawing", "XMLTree", crypto, cryptoExtras],
             resources: ["site.css", "site.js", "download.js", "download-worker.js", "player.js", "icon.svg"].map {
                 .embedInCode("Assets/" + $0)
             },

@@ -1,16 +1,19 @@
-/// Why a file of a source is not given to readers. The rule is the same for folders, websites and buckets.
+/// Why a file of a source is not given to readers. The rule for paths is the same for folders, websites and buckets.
 public enum Privacy: String, CaseIterable, Sendable {
     case hidden = "hidden"
     case program = "programs, such as PHP"
     case closed = "closed by an .htaccess file"
     case ownersOnly = "only for their owner"
     case outside = "links that lead out of the folder"
+    case privateKey = "private key"
+    case passwords = "passwords"
+    case database = "database"
+    case excluded = "excluded"
 
     /// A web server runs such files, and their text often has passwords.
     private static let programEndings: Set<Substring> = [
         "cgi", "fcgi", "php", "php3", "php4", "php5", "php7", "php8", "phps", "pht", "phtml",
     ]
-    private static let secretEndings: Set<Substring> = ["bak", "env", "kdbx", "key", "p12", "pem", "pfx", "sql", "swp"]
 
     /// Nil if the names on a file's path say nothing against it.
     public init?(ofPath names: some BidirectionalCollection<String>, isFolder: Bool = false) {
@@ -26,11 +29,6 @@ public enum Privacy: String, CaseIterable, Sendable {
         } else {
             return nil
         }
-    }
-
-    /// Whether such files often have secrets. They are published all the same, since many have none.
-    public static func isSuspect(_ name: String) -> Bool {
-        ["id_rsa", "id_ecdsa", "id_ed25519"].contains(name) || !secretEndings.isDisjoint(with: endings(of: name))
     }
 
     private static func endings(of name: String) -> ArraySlice<Substring> {

@@ -27,6 +27,7 @@ public final class Library: Sendable {
     let store: RecordStore
     let reconciler: Reconciler
     let contents: Contents
+    let secrets: SecretSurvey
     let ownMirrors = Mutex<[MirrorSettings]>([])
     let changedAtSources = Mutex<Set<FileID>>([])
     let memberCopies = Mutex(MemberCopies())
@@ -50,10 +51,15 @@ public final class Library: Sendable {
     ) throws {
         (self.own, self.now) = (own, now)
         self.checkedTimes = checkedTimes ?? { (now(), now(), now()) }
-        sources = SourceRegistry(clock: .real(wallTime: now))
         names = NetworkNames(own: own)
         background = BackgroundWork(report: report)
         store = try RecordStore(reading: database, through: access, trees: trees, now: now)
+        secrets = try SecretSurvey(reading: database)
+        sources = SourceRegistry(clock: .real(wallTime: now)) { [store, secrets] name, folder in
+            SourceSecrets.Terms(
+                choices: store.read { $0.choices(of: name, at: folder) },
+                isInherited: secrets.inheritance(of: name, at: folder))
+        }
         contents = Contents(try database.keptPrivateLinks(), denials: denials)
         reconciler = Reconciler(own: own, store: store, node: node, now: now)
         uploads = UploadReceiver(folder: folder, store: store, now: now)

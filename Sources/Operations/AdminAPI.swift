@@ -67,6 +67,7 @@ public enum AdminAPI {
         public static let tokens = "/v1/tokens"
         public static let sources = "/v1/sources"
         public static let purges = "/v1/purges"
+        public static let secrets = "/v1/secrets"
         public static let imports = "/v1/imports"
         /// Takes a `TreeChange`.
         public static let trees = "/v1/trees"

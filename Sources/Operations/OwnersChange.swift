@@ -42,7 +42,7 @@ extension AdminAPI {
 
         Path.posts: .guarded, Path.privatePosts: .guarded, Path.postBatches: .guarded, Path.withdrawals: .guarded,
         Path.accounts: .guarded, Path.tokens: .guarded, Path.names: .guarded, Path.imports: .guarded,
-        Path.trees: .guarded,
+        Path.trees: .guarded, Path.secrets: .guarded,
         Path.treeFiles: .guarded, Path.revocations: .guarded, Path.denials: .guarded, Path.bans: .guarded,
         Path.allowance: .guarded, Path.lists: .guarded, Path.sources: .guarded, Path.standardPorts: .guarded,
     ]

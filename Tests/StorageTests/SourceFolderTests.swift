@@ -16,7 +16,7 @@ import Testing
         for (path, text) in [".htaccess": above, "uploads/.htaccess": own, "uploads/a.log": "", "uploads/a.jpg": ""] {
             try Data(text.utf8).write(to: site.appending(path: path))
         }
-        let folder = try SourceFolder(at: site.path + "/uploads", beside: site.path + "/data")
+        let folder = try SourceFolder(at: site.path + "/uploads", beside: site.path + "/data") { _, _, _ in nil }
         #expect(folder.withheld(among: 10)[.closed, default: []].sorted() == closed)
     }
 }

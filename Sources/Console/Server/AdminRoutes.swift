@@ -139,6 +139,8 @@ struct AdminRoutes: Sendable {
             get(AdminAPI.Path.sources) { try await accounts.sources() }
             accept(AdminAPI.Path.sources) { try await accounts.perform($0 as SourceRequest) }
             accept(AdminAPI.Path.purges) { try await accounts.purge($0 as PurgeRequest) }
+            get(AdminAPI.Path.secrets) { try await accounts.secrets() }
+            accept(AdminAPI.Path.secrets) { try await accounts.perform($0 as SecretsRequest) }
             add(accounts, to: router)
             get(AdminAPI.Path.names) { try await accounts.stableNames() }
             router.post(RouterPath(AdminAPI.Path.names)) { request, _ in

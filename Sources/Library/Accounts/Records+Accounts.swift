@@ -40,6 +40,7 @@ extension Records {
         endAccess(of: account.name)
         accounts[account.name] = nil
         trees[account.name] = nil
+        pathChoices[account.name] = nil
         tokens.removeAll { $0.account == account.name }
         channels.removeAll { $0.account == account.name }
         publications.removeAll { $0.account == account.name }

@@ -15,6 +15,7 @@ public struct Records: Sendable {
     public var usage: RecordTable<AccountUsage>
     public var traffic: RecordTable<TrafficSample>
     var deniedContents: RecordTable<DeniedContent>
+    var pathChoices: RecordTable<ChoiceRecord>
     private var registrations: RecordTable<Registration>
 
     /// Grows with each change.
@@ -33,6 +34,7 @@ public struct Records: Sendable {
         usage = RecordTable(stored)
         traffic = RecordTable(stored)
         deniedContents = RecordTable(stored)
+        pathChoices = RecordTable(stored)
         registrations = RecordTable(stored)
         index = PublicationIndex(publications.all)
     }
@@ -46,7 +48,7 @@ public struct Records: Sendable {
         [
             accounts.hasChanges, accessLinks.hasChanges, sessions.hasChanges, tokens.hasChanges, trees.hasChanges,
             channels.hasChanges, publications.hasChanges, uploads.hasChanges, usage.hasChanges, traffic.hasChanges,
-            deniedContents.hasChanges, registrations.hasChanges,
+            deniedContents.hasChanges, pathChoices.hasChanges, registrations.hasChanges,
         ].contains(true)
     }
 
@@ -65,6 +67,7 @@ public struct Records: Sendable {
         rows += try traffic.takeChanges()
         rows += try registrations.takeChanges()
         rows += try deniedContents.takeChanges()
+        rows += try pathChoices.takeChanges()
         return rows
     }
 }

@@ -13,9 +13,13 @@ extension Library {
                 "read the records of its sources", { try await sources.attach(LibraryOutlet(self, host)) })
         else { return }
         await sources.maintain()
+        secrets.beginTurn(in: self)
     }
 
-    public func stopSources() async { await sources.detach() }
+    public func stopSources() async {
+        secrets.stop()
+        await sources.detach()
+    }
 
     /// The posted files of all sources, with the IDs under which their downloads are counted.
     public func sourcePaths() async -> [(path: String, file: FileID)] {
@@ -40,6 +44,7 @@ extension Library {
             throw AdminError(.conflict, "There is already an account “\(name)”; choose another name.")
         }
         try await sources.host.save(request)
+        secrets.forgetSources(except: sources.settings)
         await sources.maintain()
         return source
     }
@@ -98,7 +103,7 @@ extension Library {
 extension Task {
     /// Nil if it has not ended in time. It then goes on.
     @discardableResult
-    fileprivate func wait(until deadline: ContinuousClock.Instant) async -> Result<Success, Failure>? {
+    func wait(until deadline: ContinuousClock.Instant) async -> Result<Success, Failure>? {
         let (results, sender) = AsyncStream.makeStream(of: Result<Success, Failure>.self)
         let timer = Task<Void, Never> {
             try? await ContinuousClock().sleep(until: deadline)

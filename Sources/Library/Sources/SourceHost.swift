@@ -37,6 +37,8 @@ public protocol SourceHost: Sendable {
     func save(_ request: SourceRequest) async throws
     /// Shows a problem in `status`; nil if there is none.
     func report(_ problem: String?)
+    /// The same for secrets that are public, in sources and in trees.
+    func report(secrets problem: String?)
     /// Whether this node has all of a posted file, or knows that it must not be sent.
     func answers(for file: FileID) async -> Bool
     /// Decides where the bytes of a file stay, and lets `commit` post it.

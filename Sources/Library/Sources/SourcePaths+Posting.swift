@@ -103,6 +103,21 @@ extension SourcePaths {
         changes.ended.append((key, posted.record.file))
     }
 
+    /// Ends posted files at once.
+    /// - Parameter isEnded: gets decoded paths with the source's name.
+    /// - Returns: those paths.
+    func end(where isEnded: @Sendable (String) -> Bool) async -> [String] {
+        var ended: [String] = []
+        for key in paths.keys {
+            guard case let path = TreePath.composed([name] + Self.segments(of: key)), isEnded(path) else { continue }
+            if paths[key]?.posted != nil { ended.append(path) }
+            end(key)
+            paths[key]?.phase.forgetFile()
+        }
+        await save()
+        return ended.sorted()
+    }
+
     /// Ends all files, because the source has been removed or leads to another place.
     func retire() async {
         isRetired = true

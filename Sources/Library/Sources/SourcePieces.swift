@@ -24,14 +24,18 @@ final class SourcePieces: Sendable {
     let cache: PieceCache
     private let host: any OriginHost
     private let clock: SourceClock
+    private let secretTerms: SourceSecrets.Lookup
     private let state: Mutex<State>
 
     /// Waits for the disk.
-    init(_ source: Source, called name: String, host: any OriginHost, clock: SourceClock) {
-        (self.name, self.host, self.clock) = (name, host, clock)
+    init(
+        _ source: Source, called name: String, host: any OriginHost, clock: SourceClock,
+        secretTerms: @escaping SourceSecrets.Lookup
+    ) {
+        (self.name, self.host, self.clock, self.secretTerms) = (name, host, clock, secretTerms)
         cache = PieceCache(
             name, in: host.folder, limit: source.folder == nil ? source.cache ?? Source.usualCache : .zero)
-        state = Mutex(State(source: source, origin: Self.origin(of: source, host, clock)))
+        state = Mutex(State(source: source, origin: Self.origin(of: source, name, host, clock, secretTerms)))
     }
 
     var source: Source { state.withLock(\.source) }
@@ -40,7 +44,7 @@ final class SourcePieces: Sendable {
 
     func apply(_ source: Source) {
         guard source != self.source else { return }
-        let origin = Self.origin(of: source, host, clock)
+        let origin = Self.origin(of: source, name, host, clock, secretTerms)
         state.withLock { ($0.source, $0.origin, $0.wrong, $0.downUntil) = (source, origin, nil, .zero) }
         cache.setLimit(source.folder == nil ? source.cache ?? Source.usualCache : .zero)
     }
@@ -108,10 +112,14 @@ final class SourcePieces: Sendable {
         if let id, isLost, host.postedFile(withVersion: file.version) == id { await host.lose(id) }
     }
 
-    private static func origin(of source: Source, _ host: any OriginHost, _ clock: SourceClock) -> any Origin {
+    private static func origin(
+        of source: Source, _ name: String, _ host: any OriginHost, _ clock: SourceClock,
+        _ terms: @escaping SourceSecrets.Lookup
+    ) -> any Origin {
         if let settings = source.bucket { return BucketOrigin(host.bucket(settings), clock: clock) }
         if let folder = source.folder {
-            return FolderOrigin(at: folder, beside: host.dataDirectory) { host.advice(on: $0, in: folder) }
+            let secrets = SourceSecrets(of: name, at: folder, terms: terms)
+            return FolderOrigin(at: folder, beside: host.dataDirectory, secrets) { host.advice(on: $0, in: folder) }
         }
         return WebOrigin(source, spoolingIn: host.folder, clock: clock, download: host.download)
     }

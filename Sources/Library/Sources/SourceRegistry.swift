@@ -34,8 +34,11 @@ public final class SourceRegistry: Sendable {
     private let configuring = DispatchQueue(label: "potluck.sources")
     /// The caches in the same folder that belong to no source.
     private let otherCaches = Mutex<[String]>([])
+    private let secretTerms: SourceSecrets.Lookup
 
-    init(clock: SourceClock) { self.clock = clock }
+    init(clock: SourceClock, secretTerms: @escaping SourceSecrets.Lookup) {
+        (self.clock, self.secretTerms) = (clock, secretTerms)
+    }
 
     /// Call this before any posted file is read. Waits for the disk.
     public func open(_ host: any OriginHost, besideCaches names: [String]) {
@@ -63,6 +66,8 @@ public final class SourceRegistry: Sendable {
 
     var folder: PieceFolder? { state.withLock(\.host)?.folder }
 
+    func folderOrigin(of name: String) -> FolderOrigin? { pieces(of: name)?.origin as? FolderOrigin }
+
     func siblings(of name: String) -> [String] { state.withLock(\.host)?.siblings(of: name) ?? [] }
 
     // MARK: Following the settings
@@ -77,7 +82,8 @@ public final class SourceRegistry: Sendable {
         let wanted = host.sources
         all = all.filter { wanted[$0.key] != nil }
         for (name, source) in wanted {
-            all[name] = all[name] ?? SourcePieces(source, called: name, host: host, clock: clock)
+            all[name] =
+                all[name] ?? SourcePieces(source, called: name, host: host, clock: clock, secretTerms: secretTerms)
             all[name]?.apply(source)
         }
         state.withLock { state in

@@ -105,6 +105,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case indexes
         /// A feed that version 0.3 has imported has shown the password of its old host.
         case exposedPassword
+        /// A tree or a source gives readers a key, passwords or a dump, and nobody has chosen that.
+        case exposedSecrets
         /// A supporter has files of this node that are missing here.
         case onlyAtSupporter
         /// A supporter has not answered for a minute.
@@ -178,6 +180,7 @@ extension Alert.Kind {
         case .background: "Work in the background no longer fails."
         case .endedSinceBackup: "No file of the backup has been deleted lately."
         case .exposedPassword: "The publisher knows that an old host's password was public."
+        case .exposedSecrets: "No file that seems to be secret is public unasked."
         case .supporterSilent: "All supporters answer."
         case .onlyAtSupporter: "No supporter has a file that is missing here."
         case .outdated: "This node's records are the newest."

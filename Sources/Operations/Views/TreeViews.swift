@@ -7,6 +7,9 @@ public protocol TreeAdministration: Sendable {
     /// Posts files for a later change. No path leads to them yet.
     func stage(_ files: TreeUpload, for account: String) async throws -> [FileID]
     func file(at name: StableName) async throws -> FileID
+    /// These two are about folder sources too.
+    func secrets() async throws -> SecretsView
+    func perform(_ request: SecretsRequest) async throws -> SecretsView
 }
 
 public enum TreeUpload: Sendable {
@@ -30,6 +33,8 @@ public struct TreeChange: Equatable, Sendable {
     public var deletes = false
     /// How long replaced and deleted files stay, for readers who have an old index.
     public var keeps = Duration.seconds(3600)
+    /// To be remembered, even if files are missing.
+    public var choices: [PathChoice] = []
 
     /// The most files of a tree.
     public static let fileLimit = 100_000
@@ -45,10 +50,13 @@ public struct TreeChange: Equatable, Sendable {
 
     /// - Parameters:
     ///   - body: a line for each file: its ID, a space, and its path in the folder.
-    ///   - parameter: gives `folder`, `delete`, and `keep` in seconds; empty if one is missing.
+    ///   - parameter: gives `folder`, `delete`, `keep` in seconds, and `include` and `exclude` with a path in each line;
+    ///     empty if one is missing.
     public init(_ body: [UInt8], _ parameter: (String) -> String) throws(AdminError) {
         self.init(try TreeFolder(checking: parameter("folder")))
         deletes = parameter("delete") == "1"
+        func paths(_ name: String) -> [String] { parameter(name).split(separator: "\n").map(String.init) }
+        choices = try PathChoice.all(including: paths("include"), excluding: paths("exclude"), in: "\(folder)")
         if !parameter("keep").isEmpty {
             guard let seconds = Int(parameter("keep")), (0...Self.longestKeeping).contains(seconds) else {
                 throw AdminError(
@@ -93,6 +101,12 @@ public struct TreeView: Codable, Equatable, Sendable {
     public var deleted = 0
     /// The files that stay, although they were not listed.
     public var others = 0
+    /// The listed paths that are left out by a choice, with the account.
+    public var excluded: [String]?
+    /// All that the node remembers for the account.
+    public var choices: [PathChoice]?
+    /// See `SecretsView.remarks`.
+    public var withdrawalRemarks: [String]?
     /// Says why the link does not have the network's name.
     public var remark: String?
     /// See `WithdrawnView.isHeld`.

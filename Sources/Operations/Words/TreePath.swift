@@ -49,6 +49,9 @@ public struct TreeFolder: Equatable, Sendable, CustomStringConvertible {
 
     public var description: String { path.isEmpty ? "\(account)/" : "\(account)/\(path)/" }
 
+    /// The path of a file in this folder, with the account.
+    public func fullPath(of file: String) -> String { description + TreePath.composed([file]) }
+
     /// The path in the tree of a file in this folder.
     public func path(of file: String) throws(AdminError) -> String {
         let path = try TreePath.checked(TreePath.segments(of: self.path + "/" + file))

@@ -108,6 +108,8 @@ struct NodeRunner {
             if holding.isOwn || !holding.pieces.isEmpty, remote[holding.file] == nil { samples.append(holding.file) }
             return samples.count < FolderMark.sampleLimit
         }
+        // If this cannot be written, all sources hold secrets back.
+        try? database.noteInheritedSources(settings.sources)
         folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
         let isAfterRestore = vaultState.isRestored || opened.hasCaughtUp

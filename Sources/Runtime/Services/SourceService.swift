@@ -53,6 +53,8 @@ final class SourceService: SourceHost, Service {
 
     func report(_ problem: String?) { publisher.alerts.update(.sources, problem) }
 
+    func report(secrets problem: String?) { publisher.alerts.update(.exposedSecrets, problem) }
+
     func answers(for file: FileID) async -> Bool {
         if routing.file(file)?.own == .complete { return true }
         // The routing table follows the catalogue a moment later.

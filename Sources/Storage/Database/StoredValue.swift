@@ -51,6 +51,8 @@ public enum StoredValue: String, CaseIterable, Sendable {
     /// The names of files that were posted here under several names. All names of such a file are
     /// kept: a node has only one posting of a file, with one name, but earlier links contain the other names.
     case postedNames = "posted.linkNames"
+    /// The secrets that have been found in trees and sources. A node that lacks it has not held any back so far.
+    case secretSurvey = "secrets.survey"
     case leftNetworks = "left.networks"
     /// It stays when the node leaves, since private files are still confined to these members.
     case earlierNetworks = "left.moves"
@@ -81,7 +83,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
             .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames, .mirrorAmounts,
-            .postedNames, .leftNetworks, .earlierNetworks, .earlierCircle:
+            .postedNames, .secretSurvey, .leftNetworks, .earlierNetworks, .earlierCircle:
             .node
         case .signedOpen, .joinedOpenNetwork, .seenAs, .certificateTerms, .reports, .ownRequest, .requests,
             .invitePurposes,

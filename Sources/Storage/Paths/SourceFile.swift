@@ -37,6 +37,16 @@ public struct SourceFile: Sendable {
     /// The caller closes the descriptor.
     public func open() throws -> Int32 { try opened().duplicate() }
 
+    /// The first bytes of whichever version is at the path now; none if the file is gone.
+    public func head(_ count: Int) throws(StorageError) -> [UInt8] {
+        guard case let count = min(count, Int(length.bytes)), count > 0 else { return [] }
+        do {
+            return Array(try OpenFile(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK).read(atMost: count, at: 0))
+        } catch .system(_, ENOENT) {
+            return []
+        }
+    }
+
     public func read(_ bytes: Range<Int64>, into sink: @escaping ByteSink) async throws {
         let file = try await DispatchQueue.global().perform(opened)
         try await file.reader(of: FileID(.zero))(bytes, sink)

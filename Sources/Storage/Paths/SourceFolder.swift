@@ -15,20 +15,25 @@ public struct SourceFolder: Sendable {
         case nothing
     }
 
+    /// Says why a file is held back although its path and its rights allow it. It gets the file's names in the folder,
+    /// first without symbolic links, and then as they were asked for.
+    public typealias Screen = @Sendable (SourceFile, [String], [String]) throws(StorageError) -> Privacy?
+
     /// A name in a mixed form is sought among this many of a folder.
     private static let searchLimit = 1000
 
     private let root: String
     private let forbidden: String?
+    private let screen: Screen
 
     /// - Parameter data: the node's own directory, which is never served.
-    public init(at path: String, beside data: String) throws(StorageError) {
+    public init(at path: String, beside data: String, screen: @escaping Screen) throws(StorageError) {
         guard let root = resolvedPath(path), access(root, R_OK | X_OK) == 0 else {
             throw errno == EACCES
                 ? .noPermission(path: Self.lastVisible(of: path).path) : StorageError(code: errno, path: path)
         }
         guard isDirectory(root) else { throw .notADirectory(path: path) }
-        self.root = root
+        (self.root, self.screen) = (root, screen)
         // A source may be a folder of its own in the data directory.
         forbidden = resolvedPath(data).flatMap { pathSegments(of: root, in: $0)?.isEmpty == false ? nil : $0 }
     }
@@ -116,7 +121,9 @@ public struct SourceFolder: Sendable {
         if isFolder { return .folder(path: path) }
         guard facts.st_mode & S_IFMT == S_IFREG else { return .nothing }
         guard access(path, R_OK) == 0 else { throw StorageError(code: errno, path: path) }
-        return .file(SourceFile(path, facts))
+        let file = SourceFile(path, facts)
+        let asked = given == path ? segments : pathSegments(of: given, in: root) ?? segments
+        return try screen(file, segments, asked).map(Item.withheld) ?? .file(file)
     }
 
     /// Folders above the source count too, unless their rules cannot be read or a folder below them grants all.

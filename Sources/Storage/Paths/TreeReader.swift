@@ -55,6 +55,18 @@ public struct TreeReader: Sendable {
         }
     }
 
+    /// The files that later versions of a tree have brought and that are still kept, the earliest first, and the tree's
+    /// version at the same moment.
+    public func files(of account: String, addedAfter version: Int) throws(StorageError) -> (
+        files: [TreeFile], version: Int
+    ) {
+        try read {
+            let now = try $0.treeVersion(of: account)
+            let clauses = "account = ? AND path <> '' AND began > ? ORDER BY began"
+            return (now == version ? [] : try $0.treeFiles(clauses, [account, version]), now)
+        }
+    }
+
     /// Paths whose claims have ended are left out, and so are folders that have only such paths.
     /// - Complexity: grows with the result and with these paths, and not with what else lies in the folders.
     public func entries(in folder: String, of account: String, limit: Int, at now: WallTime) throws(StorageError)

@@ -66,7 +66,13 @@ extension Website: AccountAdministration {
 
     public func perform(_ change: TreeChange) async throws -> TreeView {
         if !change.files.isEmpty { try await addAccountIfMissing(change.folder.account) }
-        return try await library.apply(change)
+        return try await FolderChoices(of: library).apply(change)
+    }
+
+    public func secrets() async throws -> SecretsView { try await FolderChoices(of: library).view(withHeldBack: true) }
+
+    public func perform(_ request: SecretsRequest) async throws -> SecretsView {
+        try await FolderChoices(of: library).perform(request)
     }
 
     public func stage(_ files: TreeUpload, for account: String) async throws -> [FileID] {

@@ -336,7 +336,7 @@ class Upload {
     }
 }
 
-/** @typedef {{path: string, file: File, id?: string}} FolderFile It has an ID once the node has it. */
+/** @typedef {{path: string, file: File, id?: string, heldBack?: string}} FolderFile It has an ID once the node has it. */
 /** @typedef {{name: string, files: FolderFile[], hidden: Set<string>}} Folder Its paths do not include its name. */
 
 /** @type {(name: string) => Folder} */
@@ -344,6 +344,9 @@ const emptyFolder = name => ({name, files: [], hidden: new Set()});
 
 /** @type {(files: FolderFile[]) => number} */
 const totalSize = files => files.reduce((sum, {file}) => sum + file.size, 0);
+
+/** @type {(entry: FolderFile) => boolean} */
+const isSettled = ({id, heldBack}) => Boolean(id) || heldBack === "excluded";
 
 /** @type {(files: File[]) => Folder} */
 function chosenFolder(files) {
@@ -371,8 +374,14 @@ async function droppedFolder(directory, folder = emptyFolder(directory.name), pr
     }
 }
 
+/** @type {(words: string[], limit: number) => string} */
+const some = (words, limit) =>
+    words.slice(0, limit).join(", ") + (words.length > limit ? ` and ${words.length - limit} more` : "");
+
 // For one file while the node can be reached: a refusal of a large file can look like a lost connection.
 const attemptLimit = 5;
+// How many secret files one question names.
+const askedLimit = 20;
 const alwaysPublic = "Folders are always public and never expire; choose “Everybody”, “Never” and no date.";
 
 // Sends a folder's files one by one, and then their paths, so that all appear at once. An interrupted file starts again.
@@ -385,15 +394,17 @@ class FolderUpload extends Upload {
         super({name, size: totalSize(files)}, form);
         this.files = files;
         this.attempts = 0;
+        this.question = element("p");
+        this.row.append(this.question);
         this.status.prepend(`${files.length} ${files.length === 1 ? "file" : "files"} · `);
         if (hidden.size === 0) return;
-        const names = [...hidden].sort().slice(0, 5).map(path => `“${path}”`).join(", ");
-        const more = hidden.size > 5 ? ` and ${hidden.size - 5} more` : "";
-        this.row.append(element("p", {textContent: `Hidden files are left out: ${names}${more}.`}));
+        const names = some([...hidden].sort().map(path => `“${path}”`), 5);
+        this.row.append(element("p", {textContent: `Hidden files are left out: ${names}.`}));
     }
 
     enqueue() {
         this.attempts = 0;
+        this.question.replaceChildren();
         super.enqueue();
         showCost();
     }
@@ -408,7 +419,7 @@ class FolderUpload extends Upload {
         if (odd) throw new Refusal(`“${odd.path}” has a control character; rename it, and choose the folder again.`);
         // This changes nothing, but the node checks the name and the session.
         await this.sendPaths([]);
-        return totalSize(this.files.filter(({id}) => id));
+        return totalSize(this.files.filter(isSettled));
     }
 
     /**
@@ -418,7 +429,7 @@ class FolderUpload extends Upload {
     async sendFrom(start) {
         let offset = start;
         for (const [index, entry] of this.files.entries()) {
-            if (entry.id) continue;
+            if (isSettled(entry)) continue;
             await this.sendFile(entry, loaded => {
                 const bytes = `${size(this.bar.value = offset + loaded)} of ${size(this.file.size)}`;
                 this.status.textContent = `File ${index + 1} of ${this.files.length} · ${bytes}`;
@@ -427,12 +438,42 @@ class FolderUpload extends Upload {
             offset += entry.file.size;
         }
         if (this.isOverruled()) throw new Refusal(alwaysPublic);
+        const secrets = this.files.filter(entry => !isSettled(entry));
+        if (secrets.length > 0) throw this.askAbout(secrets.slice(0, askedLimit), secrets.length);
         this.status.textContent = "Publishing";
-        const tree = await this.sendPaths(this.files);
+        const tree = await this.sendPaths(this.files.filter(({id}) => id));
+        const excluded = this.files.filter(({id}) => !id).map(({path}) => `“${path}”`);
+        if (excluded.length > 0) this.question.textContent = `Left out, as you have chosen: ${some(excluded, 5)}.`;
         const missing = new Set(tree.missing);
         if (missing.size === 0) return {page: new URL(tree.link).pathname};
         for (const entry of this.files) if (entry.id && missing.has(entry.id)) delete entry.id;
         throw new Refusal("The node no longer has some of the files; try again to send them.");
+    }
+
+    // Offers to publish files that seem to be secret, or to leave them out. The node remembers the choice.
+    /**
+     * @param {FolderFile[]} secrets
+     * @param {number} count how many there are in all.
+     */
+    askAbout(secrets, count) {
+        for (const [choice, textContent] of [["exclude", "Leave these out"], ["include", "Publish these too"]]) {
+            const button = element("button", {type: "button", className: "plain", textContent});
+            button.addEventListener("click", async () => {
+                try {
+                    for (const entry of secrets) {
+                        await this.sendPaths([], {[choice]: entry.path});
+                        if (choice === "exclude") entry.heldBack = "excluded";
+                    }
+                    this.enqueue();
+                } catch (error) {
+                    this.fail(/** @type {Error} */ (error).message);
+                }
+            });
+            this.question.append(button, " ");
+        }
+        const names = secrets.map(({path, heldBack}) => `“${path}” (${heldBack})`).join(", ");
+        const more = count > secrets.length ? ` Another ${count - secrets.length} follow.` : "";
+        return new Refusal(`These files seem to be secret: ${names}.${more}`);
     }
 
     /**
@@ -448,23 +489,25 @@ class FolderUpload extends Upload {
             throw new Refusal(`Sending “${entry.path}” keeps failing; it may be too large for your limits.`);
         }
         progress(0);
-        const query = new URLSearchParams({name: entry.file.name, copies: this.option("copies")});
+        const query = new URLSearchParams({path: `${this.name.value}/${entry.path}`, copies: this.option("copies")});
         const fields = {"Content-Type": "application/octet-stream"};
         const response = await this.ask("POST", `/-/trees/files?${query}`, fields, entry.file, progress);
         this.attempts = 0;
         if (response.status === 413 && !isText(response)) {
             throw new Refusal(`“${entry.path}” is too large for the web server; ask its owner to raise that limit.`);
         }
-        [entry.id] = JSON.parse(this.check(response).responseText);
+        const answer = JSON.parse(this.check(response).responseText);
+        [entry.id, entry.heldBack] = [answer[0], answer.heldBack];
         this.failures = 0;
     }
 
     /**
      * @param {FolderFile[]} files
+     * @param {Record<string, string>} choice
      * @returns {Promise<{link: string, missing: string[]}>}
      */
-    async sendPaths(files) {
-        const query = new URLSearchParams({folder: `${this.form.dataset.account}/${this.name.value}`});
+    async sendPaths(files, choice = {}) {
+        const query = new URLSearchParams({folder: `${this.form.dataset.account}/${this.name.value}`, ...choice});
         const list = files.map(({id, path}) => `${id} ${path}\n`).join("");
         return JSON.parse(this.check(await this.ask("POST", `/-/trees?${query}`, {}, list)).responseText);
     }

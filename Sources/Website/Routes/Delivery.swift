@@ -1,6 +1,7 @@
 import Crypto
 import Edge
 import Foundation
+import Library
 import Primitives
 
 /// Saves allowance: compresses responses, and answers with only a head if the client has the content already.

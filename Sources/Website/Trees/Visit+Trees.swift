@@ -1,4 +1,5 @@
 import Catalogue
+import Claims
 import Drawing
 import Edge
 import Foundation
@@ -26,10 +27,11 @@ extension Visit {
                 .unavailable, "This node is reading other long lists of files; try again in a minute.",
                 pause: .seconds(60))
         }
-        return try await json(site.library.apply(TreeChange(wholeBody()) { form[$0] }))
+        return try await json(FolderChoices(of: site.library).apply(TreeChange(wholeBody()) { form[$0] }))
     }
 
     func stageFiles() async throws -> WebResponse {
+        guard !form.has("path") else { return try await stageUnlessSecret() }
         guard form["name"].isEmpty else {
             return try await json(site.library.stage(upload(named: form["name"]), for: account.name))
         }
@@ -40,6 +42,30 @@ extension Visit {
             (try postRequest($0.item.name, length: $0.item.length), $0.content)
         }
         return try await json(site.library.stage(.many(files), for: account.name))
+    }
+
+    /// The upload page says where a file will be, so that a secret is held back before other nodes learn of it.
+    private func stageUnlessSecret() async throws -> WebResponse {
+        let path = try TreeFolder(checking: account.name).path(of: form["path"])
+        let (name, length) = (TreePath.segments(of: path).last ?? path, request.head.contentLength)
+        let (post, body) = (try postRequest(name, length: length), paidBody)
+        var (head, rest) = ([UInt8](), body.makeAsyncIterator())
+        let wanted = SecretName(name).headLength(ofFileWith: Int64(length))
+        while head.count < wanted, let bytes = try await rest.next() { head += bytes }
+        let choice = FolderChoices(of: site.library).includes(StableName(account: account.name, name: path))
+        let secret = Privacy(ofFile: name, length: post.length) { Array(head.prefix($0)) }
+        if let reason = choice == false ? .excluded : choice == nil ? secret : nil {
+            // A browser takes an early answer for a lost connection.
+            while try await rest.next() != nil {}
+            return try json(["heldBack": reason.rawValue])
+        }
+        let unsent = Mutex<[UInt8]?>(head.isEmpty ? nil : head)
+        let whole = AsyncThrowingStream<[UInt8], any Error> { [self] in
+            if let head = unsent.withLock({ $0.take() }) { return head }
+            var rest = paidBody.makeAsyncIterator()
+            return try await rest.next()
+        }
+        return try await json(site.library.stage(.one(post, whole), for: account.name))
     }
 
     /// The downloads of each path of the account's tree, and for an owner those of the sources too.

@@ -1,7 +1,9 @@
+import Catalogue
 import Foundation
 import Glibc
 import Operations
 import Primitives
+import Storage
 import Synchronization
 
 /// A file to be posted. It is read from start to end. Its last bytes are sent to the node only if the file did not
@@ -87,6 +89,9 @@ final class StableFile: Sendable {
 
     var descriptor: Int32 { handle.fileDescriptor }
     var length: ByteCount { version.length }
+
+    /// Reads the whole file.
+    func id() throws -> FileID { try hashFile(on: descriptor, length: length, path: path).digests.fileID }
 
     /// The whole content of a small file; nil if it has changed, or cannot be read.
     func content() -> [UInt8]? {

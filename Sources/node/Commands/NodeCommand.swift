@@ -53,7 +53,7 @@ struct NodeCommand: AsyncParsableCommand {
                 subcommands: [
                     PostCommand.self, UnpostCommand.self, ListCommand.self, ShowCommand.self, GetCommand.self,
                     ListsCommand.self, DenyCommand.self, BlockCommand.self, ReportCommand.self, AccountCommand.self,
-                    SourceCommand.self,
+                    SourceCommand.self, SecretsCommand.self,
                     ImportCommand.self,
                 ]),
             CommandGroup(

@@ -30,7 +30,7 @@ struct DataOption: ParsableArguments {
     static func adding(_ option: String, to sentence: String) -> String {
         guard !option.isEmpty else { return sentence }
         let commands =
-            #/`(?:node|potluck) (?:account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|source list|status|unpost)\b/#
+            #/`(?:node|potluck) (?:account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|secrets|show|source list|status|unpost)\b/#
         return sentence.replacing(commands) { "\($0.output)\(option)" }
     }
 
@@ -48,10 +48,7 @@ struct DataOption: ParsableArguments {
     }
 
     /// Quotes a path for a shell if necessary.
-    static func quoted(_ path: String) -> String {
-        let isPlain = path.wholeMatch(of: #/[A-Za-z0-9/._-]+/#) != nil
-        return isPlain ? path : "'\(path.replacing("'", with: "'\\''"))'"
-    }
+    static func quoted(_ path: String) -> String { path.shellQuoted }
 
     /// A client for the node of the data directory.
     func daemon() throws -> DaemonClient {

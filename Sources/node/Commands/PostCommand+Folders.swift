@@ -38,7 +38,7 @@ extension PostCommand {
         }
         var posted: [[String: String]] = []
         defer { if json, !posted.isEmpty { try? Terminal.printJSON(posted) } }
-        for source in try Self.sources(files, name: nil, mediaType: nil) {
+        for source in try await chosen(among: Self.sources(files, name: nil, mediaType: nil), at: nil) {
             let name = try Self.stableName(stableName ?? remote.account + "/", for: source.name)
             try episode.check(for: name)
             let link = try await remote.put(
@@ -85,7 +85,8 @@ extension PostCommand {
         let interrupt = InterruptHandler { "Run the command again to finish it; what was sent is not sent again." }
         defer { withExtendedLifetime(interrupt) {} }
         let (view, ids) = try await FolderSender(
-            folder: files[0], target: target, parameters: parameters, receiver: receiver, announce: announce
+            folder: files[0], target: target, parameters: parameters, chosen: choices.relative(to: files[0]),
+            receiver: receiver, announce: announce
         ).send()
         if !json, let remark = view.remark { Terminal.remark(remark) }
         if json { try Terminal.printJSON(view) } else { Terminal.print(view.link) }

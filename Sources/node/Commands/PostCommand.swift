@@ -24,6 +24,10 @@ struct PostCommand: AsyncParsableCommand {
             A folder is posted with --as, and its files get their paths below that name. Posting it again sends only what has \
             changed, and all changes appear at one moment. Hidden files and links that lead out of it are left out.
 
+            If a folder, or a list of several files, has a private key, a password file or a database dump, the command \
+            names these files and stops. Run it again with --exclude or --include for each. For a folder, the node \
+            remembers your choice; `\(program) secrets` shows it.
+
             A link keeps the name and type that it was posted with. If you post the same content again under another name, \
             both links work. Each has its own name, and the media type for that name's extension. Both then expire \
             at the later of the two times, and `\(program) unpost` with the first name ends both. To change the name, type \
@@ -126,6 +130,8 @@ struct PostCommand: AsyncParsableCommand {
             "For a folder: how long replaced and deleted files stay, or 0. Default: 1h.", valueName: "time"))
     var keep: String?
 
+    @OptionGroup var choices: ChoiceOptions
+
     @Option(
         help: ArgumentHelp(
             "Post to this node elsewhere, with the token in \(RemoteNode.tokenVariable).", valueName: "url"))
@@ -162,7 +168,8 @@ struct PostCommand: AsyncParsableCommand {
         if let node { return try await post(to: RemoteNode(node)) }
         if isFolder, let stableName { return try await postFolder(as: stableName, to: data.daemon()) }
         var postingOptions = try postingOptions()
-        let sources = try Self.sources(files, name: name, mediaType: mediaType)
+        let sources = try await chosen(
+            among: Self.sources(files, name: name, mediaType: mediaType), at: try? data.daemon())
         // `<account>/<name>/` is a stable name too.
         let stableName = try stableName.map {
             TreePath.segments(of: $0).count == 2

@@ -138,8 +138,11 @@ struct SourceCommand: AsyncParsableCommand {
                 source.url != nil
                     ? "Use this link in place of \(source.place), with the same paths after it."
                     : "Everybody can now open the files in \(source.place), except hidden ones and programs such as PHP."
+                        + (source.folder == nil
+                            ? "" : " New private keys, password files and database dumps are held back too.")
             )
-            for remark in view.remarks ?? [] { Terminal.remark(remark) }
+            let option = try commonOptions.data.option()
+            for remark in view.remarks ?? [] { Terminal.remark(DataOption.adding(option, to: remark)) }
         }
 
         private static func hosts(_ given: [String]) -> [String]? {

@@ -28,7 +28,7 @@ struct FileHashes {
         if let id = known[file.version] { return id }
         let opened = try await StableFile.open(
             PostSource(path: file.realPath, name: "file", mediaType: MediaType.unknown))
-        let id = try hashFile(on: opened.descriptor, length: opened.length, path: file.realPath).digests.fileID
+        let id = try opened.id()
         guard FileVersion(descriptor: opened.descriptor) == opened.version else { return nil }
         known[opened.version] = id
         return opened.version == file.version ? id : nil

@@ -13,6 +13,7 @@ struct FolderScan {
         case outside = "a link that leads out of the folder, or to something hidden"
         case broken = "a link that leads nowhere, or in a circle"
         case special = "not a regular file"
+        case excluded = "excluded"
         case feed = "the name of the account's feed"
     }
 
@@ -32,29 +33,31 @@ struct FolderScan {
     private var rules: [String: AccessRules] = [:]
     private let root: String
     private let target: TreeFolder
+    private let choices: [PathChoice]
 
     /// Throws if anything cannot be read, since `--delete` would take it for deleted.
-    init(_ folder: String, for target: TreeFolder) throws {
+    init(_ folder: String, for target: TreeFolder, choices: [PathChoice]) throws {
         guard let root = resolvedPath(folder) else {
             throw CommandError(PostSource.reason(errno, for: folder.printable))
         }
-        (self.root, self.target) = (root, target)
+        (self.root, self.target, self.choices) = (root, target, choices)
         try read(root, as: "", within: [root])
     }
 
     var remarks: [String] {
-        Reason.allCases.compactMap { reason in
-            leftOut[reason].map {
-                "Left out (\(reason.rawValue)): \(HumanReadable.list($0.prefix(5).map { "“\($0.printable)”" }, of: $0.count))."
-            }
-        } + (lookingPrivate.isEmpty ? [] : [privateRemark])
+        Reason.allCases.compactMap { reason in leftOut[reason].map { Self.remark(leavingOut: $0, as: reason) } }
     }
 
-    private var privateRemark: String {
-        let names = HumanReadable.list(
-            lookingPrivate.sorted().prefix(20).map { "“\($0.printable)”" }, of: lookingPrivate.count)
-        return
-            "These look private, and are published too: \(names). If they are, remove them, and post again with --delete."
+    static func remark(leavingOut paths: [String], as reason: Reason) -> String {
+        "Left out (\(reason.rawValue)): \(HumanReadable.list(paths.prefix(5).map { "“\($0.printable)”" }, of: paths.count))."
+    }
+
+    /// About the files that a source would hold back for their rights or their names, unless the owner has chosen.
+    func privateRemark(after choices: [PathChoice]) -> String? {
+        let paths = lookingPrivate.filter { choices.includes(target.fullPath(of: $0)) == nil }.sorted()
+        guard !paths.isEmpty else { return nil }
+        let names = HumanReadable.list(paths.prefix(20).map { "“\($0.printable)”" }, of: paths.count)
+        return "These look private, and are published too: \(names). If they are, post again with --exclude for each."
     }
 
     private mutating func read(_ folder: String, as prefix: String, within above: [String]) throws {
@@ -94,10 +97,11 @@ struct FolderScan {
         }
         _ = try target.path(of: path)
         switch facts.st_mode & S_IFMT {
+        case S_IFREG where !choices.isEmpty && choices.includes(target.fullPath(of: path)) == false: return .excluded
         case S_IFREG:
             files.append(File(path: path, realPath: real, version: FileVersion(facts)))
             let isOwners = facts.st_mode & (S_IRGRP | S_IROTH) == 0
-            if isOwners || Privacy(ofPath: [name]) != nil || Privacy.isSuspect(name)
+            if isOwners || Privacy(ofPath: [name]) != nil
                 || above.contains(where: { rules[$0]?.closes(pathSegments(of: real, in: "/") ?? []) == true })
             {
                 lookingPrivate.append(path)

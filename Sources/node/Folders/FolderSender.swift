@@ -15,13 +15,19 @@ struct FolderSender {
     let folder: String
     let target: TreeFolder
     let parameters: [String: String]
+    /// The paths in the folder that the command includes and excludes.
+    let chosen: (include: [String], exclude: [String])
     let receiver: any TreeReceiver
     /// Called before files are sent, with their number and size.
     let announce: (Int, ByteCount) async throws -> Void
 
     /// The folder is looked at again after each step that takes time, so that the tree is one state of it.
     func send() async throws -> (view: TreeView, files: [FileID]) {
-        var (hashes, scan) = (FileHashes(of: folder), try FolderScan(folder, for: target))
+        let given = try PathChoice.all(including: chosen.include, excluding: chosen.exclude, in: "\(target)")
+        var unsaid = ["include": chosen.include, "exclude": chosen.exclude].filter { !$1.isEmpty }.mapValues {
+            $0.joined(separator: "\n")
+        }
+        var (hashes, scan) = (FileHashes(of: folder), try FolderScan(folder, for: target, choices: given))
         scan.remarks.forEach { Terminal.remark($0) }
         defer { hashes.save(scan.files) }
         for _ in 0...StableFile.attempts {
@@ -31,20 +37,45 @@ struct FolderSender {
             }
             var ids: [FileID] = []
             for file in scan.files { if let id = try await hashes.id(of: file) { ids.append(id) } }
-            let files = exchange(&scan, with: try FolderScan(folder, for: target)).files
+            let files = exchange(&scan, with: try FolderScan(folder, for: target, choices: given)).files
             guard ids.count == files.count,
                 files.elementsEqual(scan.files, by: { $0.path == $1.path && $0.version == $1.version })
             else { continue }
-            let view = try await receiver.change(zip(ids, files).flatMap { "\($0) \($1.path)\n".utf8 }, parameters)
-            guard !view.missing.isEmpty else { return (view, ids) }
+            let view = try await receiver.change(
+                zip(ids, files).flatMap { "\($0) \($1.path)\n".utf8 },
+                parameters.merging(exchange(&unsaid, with: [:])) { $1 })
+            view.withdrawalRemarks?.forEach { Terminal.remark($0) }
+            let choices = view.choices ?? given
+            let wanted = zip(ids, files).filter {
+                choices.isEmpty || choices.includes(target.fullPath(of: $1.path)) != false
+            }
+            guard !view.missing.isEmpty else {
+                if let paths = view.excluded?.map({ String($0.trimmingPrefix("\(target)")) }) {
+                    Terminal.remark(FolderScan.remark(leavingOut: paths, as: .excluded))
+                }
+                if let remark = scan.privateRemark(after: choices) { Terminal.remark(remark) }
+                return (view, wanted.map(\.0))
+            }
             var unsent = Set(view.missing)
-            let missing = zip(ids, files).filter { id, _ in unsent.remove(id) != nil }
+            try checkForSecrets(wanted.filter { unsent.contains($0.0) }.map(\.1), choices)
+            let missing = wanted.filter { id, _ in unsent.remove(id) != nil }
             let sent = try await stage(missing.map(\.1))
             for (id, file) in missing where !sent.contains(id) { hashes.forget(file) }
         }
         throw CommandError(
             "“\(folder.printable)” keeps changing, so readers still get its earlier state; post it when it is complete."
         )
+    }
+
+    /// Only new content is read, since the account has published the rest already.
+    private func checkForSecrets(_ files: [FolderScan.File], _ choices: [PathChoice]) throws {
+        var check = SecretCheck()
+        for file in files where choices.includes(target.fullPath(of: file.path)) == nil {
+            check.add(
+                try SecretCheck.secret(at: file.realPath, called: file.path, length: file.version.length), at: file.path
+            )
+        }
+        try check.stopIfFound(isRemembered: true)
     }
 
     private func stage(_ files: [FolderScan.File]) async throws -> Set<FileID> {

@@ -21,7 +21,7 @@ from .network import Folder, Node, Plan, free_ports, until
 
 PERSON = "nobody"
 # The stored values that even a failed start writes.
-NOTES_OF_A_START = "files.mark", "knownTime", "runningBoot"
+NOTES_OF_A_START = "files.mark", "knownTime", "runningBoot", "secrets.survey"
 
 
 class Bench(AbstractContextManager):

@@ -110,6 +110,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "ports": Operation("standard-ports", lambda _: ["standard-ports", "--off"], lambda _: "\nstandardPorts: false" in settings(anna), True, True),
         "list": Operation("lists", lambda p: ["lists", f"list-{p}", "--add", "ben"], lambda p: f"list-{p}" in settings(anna), True),
         "source": Operation("sources", lambda p: ["source", "add", f"site-{p}", folder(f"site-{p}")], lambda p: f"site-{p}" in settings(anna), True),
+        "secret": Operation("secrets", lambda p: ["secrets", "--include", f"old-before/{p}.pem"], lambda p: f"/{p}.pem" in str(value("secrets"))),
         "join": Operation("network", lambda _: ["join", other.succeed("invite")], None),
         "request to join": Operation("own-request", lambda _: ["join", "--ask", other.url], None),
         "move": Operation("moves", lambda _: ["network", "--founder", "ben"], None),

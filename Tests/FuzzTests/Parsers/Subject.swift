@@ -18,7 +18,7 @@ struct Subject: Sendable {
 extension Subject {
     static let all: [Subject] =
         wireForms + doors + texts + commands + configurations + certificates + machines + torrents + indexes + podcasts
-        + logs
+        + logs + secrets
 
     static func named(_ name: String) -> Subject? { all.first { $0.name == name } }
 }

@@ -37,7 +37,8 @@ final class SourceWorld: Sendable {
         (self.kind, server) = (kind, ServerInMemory(time))
         host = Host(sources: ["blog": source], folder: try PieceFolder(at: root.path + "/data"), server: server)
         paths = SourcePaths(
-            SourcePieces(source, called: "blog", host: host, clock: time.clock), records: [:], outlet: claims,
+            SourcePieces(source, called: "blog", host: host, clock: time.clock) { _, _ in SourceSecrets.Terms() },
+            records: [:], outlet: claims,
             clock: time.clock)
     }
 

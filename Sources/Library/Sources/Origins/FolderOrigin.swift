@@ -8,21 +8,25 @@ import Storage
 /// A folder of this machine. Each request looks at the file, so changes take effect at once.
 struct FolderOrigin: Origin {
     /// `remarks` looks at this many names.
-    private static let surveyLimit = 20_000
+    static let surveyLimit = 20_000
 
     let path: String
     /// The node's own directory, which is never served.
     let dataDirectory: String
     /// Says why a folder cannot be read, and what to do.
     let advice: @Sendable (StorageError) -> String
+    private let screening: SourceSecrets
     /// Each source has its own, since its disk may hang.
     private let disk = DispatchQueue(label: "potluck.source")
     private let listing = DispatchQueue(label: "potluck.listing")
 
     let habits = OriginHabits(timing: PathPhase.Timing(patienceWithFile: nil, pause: .zero), isRemote: false)
 
-    init(at path: String, beside dataDirectory: String, advice: @escaping @Sendable (StorageError) -> String) {
-        (self.path, self.dataDirectory, self.advice) = (path, dataDirectory, advice)
+    init(
+        at path: String, beside dataDirectory: String, _ secrets: SourceSecrets,
+        advice: @escaping @Sendable (StorageError) -> String
+    ) {
+        (self.path, self.dataDirectory, screening, self.advice) = (path, dataDirectory, secrets, advice)
     }
 
     func lookUp(_ question: OriginQuestion) async throws -> Finding {
@@ -63,7 +67,32 @@ struct FolderOrigin: Origin {
 
     func remarks() async -> [String] {
         let withheld = try? await inFolder(on: listing) { $0.withheld(among: Self.surveyLimit) }
-        return Self.remarks(about: withheld ?? [:])
+        let advice = secrets(in: withheld ?? [:]).min().map {
+            "If such a file is meant to be public, include it, as with "
+                + "`\(program) secrets \(PathChoice.options([$0], isIncluded: true))`."
+        }
+        return Self.remarks(about: withheld ?? [:]) + [advice].compactMap(\.self)
+    }
+
+    /// The paths that seem to be secret among the first `limit` from the top, whether they are served or not. They begin
+    /// with the source's name.
+    func secrets(limit: Int) async throws -> [String] {
+        try await secrets(in: inFolder(on: .global(qos: .utility), isStrict: true) { $0.withheld(among: limit) })
+    }
+
+    /// Those of these paths that still seem to be secret.
+    func secrets(among paths: Set<String>) async throws -> [String] {
+        try await inFolder(on: listing, isStrict: true) { root in
+            paths.filter {
+                guard case .withheld(let reason) = try? root.item(at: Array(TreePath.segments(of: $0).dropFirst()))
+                else { return false }
+                return Privacy.secrets.contains(reason)
+            }.sorted()
+        }
+    }
+
+    private func secrets(in withheld: [Privacy: [String]]) -> [String] {
+        Privacy.secrets.flatMap { withheld[$0] ?? [] }.map { TreePath.composed([screening.source, $0]) }
     }
 
     static func remarks(about withheld: [Privacy: [String]]) -> [String] {
@@ -77,10 +106,13 @@ struct FolderOrigin: Origin {
     }
 
     private func inFolder<Value: Sendable>(
-        on queue: DispatchQueue, _ work: @escaping @Sendable (SourceFolder) throws -> Value
+        on queue: DispatchQueue, isStrict: Bool = false, _ work: @escaping @Sendable (SourceFolder) throws -> Value
     ) async throws -> Value {
         try await queue.perform {
-            do { return try work(SourceFolder(at: path, beside: dataDirectory)) } catch let error as StorageError {
+            do {
+                return try work(
+                    SourceFolder(at: path, beside: dataDirectory, screen: screening.screen(isStrict: isStrict)))
+            } catch let error as StorageError {
                 throw OriginFailure(.unreadable, advice(error))
             }
         }

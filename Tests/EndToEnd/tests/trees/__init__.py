@@ -11,13 +11,14 @@ from urllib.parse import quote
 from harness import browsers
 from harness.figures import Figures
 from harness.network import Folder, until
+from harness.releases import Release
 from harness.scenes import ScenePlan, Tier, named, separate
 from harness.source_scene import LARGE, SMALL, TIMEOUT, write
 from harness.tree_scene import TreeScene
 from harness.visitors import account
 from tests.proxies import NAMES, PRINTABLE
 from tests.sources import ESCAPES
-from tests.trees import tree_clients, tree_uploads
+from tests.trees import tree_clients, tree_secrets, tree_uploads
 
 LONG = False
 MANY_FILES = 10_000
@@ -183,8 +184,10 @@ def many(scene: TreeScene) -> None:
 # Nodes report counts less and less often, so these come first.
 CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.syncing, tree_clients.checksums, tree_clients.hls)
 CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget", "rclone", "ffmpeg"
+SECRETS = named(tree_secrets.posted, tree_secrets.sources, tree_secrets.inherited)
 SCENES = [
     ScenePlan("posting", setup, named(counts, paths, changes, commands, restarts)),
+    ScenePlan("secrets", setup, SECRETS, (Release.V0_4.program,)),
     ScenePlan("clients", setup, CLIENTS, CLIENT_PACKAGES),
     ScenePlan("uploads", setup, named(tree_uploads.tokens, tree_uploads.upload_page), ("nginx", *browsers.CHROMIUM)),
     *separate(setup, named(many), tier=Tier.LONG),

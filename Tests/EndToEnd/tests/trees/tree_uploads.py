@@ -6,6 +6,7 @@ from harness.browser_window import Window, window
 from harness.source_scene import LARGE, SMALL, listed, write
 from harness.tree_scene import EXAMPLE, Proxy, TreeScene, recipe
 from harness.visitors import PASSWORD, Visitor
+from tests.trees import tree_secrets
 
 
 class BuildJob:
@@ -79,7 +80,7 @@ def upload_page(scene: TreeScene) -> None:
         browser.press("Continue")
         browser.wait_for_text("Choose files")
         home = browser.run("return location.origin")
-        for step in choose_folder, drop_folder, exceed_limit:
+        for step in choose_folder, drop_folder, choose_secrets, exceed_limit:
             browser.open(home)
             step(scene, browser)
 
@@ -99,7 +100,7 @@ def choose_folder(scene: TreeScene, browser: Window) -> None:
         browser.run(f"document.forms.upload.{name}.selectedIndex = 0")
     expect("files sent with an audience or an expiry", len(listed(scene.node) - before), 0)
     browser.driver.execute_cdp_cmd("Network.enable", {})
-    browser.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*name=large*"]})
+    browser.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*path=*large*"]})
     browser.press("Upload and publish")
     browser.wait_for_text("The connection is lost. Trying again.")
     expect("the tree while one file does not arrive", scene.index("ben/"), [])
@@ -121,6 +122,20 @@ def drop_folder(scene: TreeScene, browser: Window) -> None:
     scene.figures.expect("the index of a dropped folder", open_index(browser, root), ["../", "a/"])
     wrong = scene.wrong("ben/dropped/", files) + scene.wrong("ben/", {"single": single.read_bytes()})
     scene.figures.expect("  files that fail, in it and beside it", wrong, [])
+
+
+def choose_secrets(scene: TreeScene, browser: Window) -> None:
+    root = tree_secrets.fill(scene, "keys")
+    for button, asked in ("Leave these out", "“deploy” (private key)"), ("Publish these too", "secret: “test” (private key)."):
+        browser.open(browser.run("return location.origin"))
+        browser.type("#folder", str(root))
+        browser.press("Upload and publish")
+        browser.wait_for_text(asked)
+        scene.figures.expect("secrets that are posted before a choice", {"deploy", "test"} & {file["name"] for file in scene.node.ask("list")}, set())
+        browser.press(button)
+        browser.wait_for_text("Left out, as you have chosen")
+        (root / "test").write_bytes(tree_secrets.KEY)
+    scene.figures.expect("  the index after both", scene.index("ben/keys/"), ["old/", "app", "Release.key", "schema.sql", "test"])
 
 
 def exceed_limit(scene: TreeScene, browser: Window) -> None:

@@ -1,0 +1,54 @@
+import Claims
+import Operations
+import Primitives
+import Storage
+import Synchronization
+
+/// Decides which files of a source's folder are held back for their content, or by their owner's choice.
+final class SourceSecrets: Sendable {
+    /// What counts for a source at one moment.
+    struct Terms: Sendable {
+        var choices: [PathChoice] = []
+        /// Whether a path was served before sources held secrets back.
+        var isInherited: @Sendable (String) -> Bool = { _ in false }
+    }
+
+    typealias Lookup = @Sendable (_ source: String, _ folder: String) -> Terms
+
+    /// Beyond this many files, all are forgotten.
+    private static let memoryLimit = 200_000
+
+    let source: String
+    private let folder: String
+    private let lookUp: Lookup
+    /// By a hash of a file's path and version, so that readers and index pages cause one look at each.
+    private let known = Mutex<[Int: Privacy?]>([:])
+
+    init(of source: String, at folder: String, terms: @escaping Lookup) {
+        (self.source, self.folder, lookUp) = (source, folder, terms)
+    }
+
+    /// For one request.
+    /// - Parameter isStrict: whether it holds back all secrets, whatever the terms are.
+    func screen(isStrict: Bool) -> SourceFolder.Screen {
+        let terms = isStrict ? Terms() : lookUp(source, folder)
+        return { [self] file, segments, given throws(StorageError) in
+            let paths = (given == segments ? [segments] : [segments, given]).map { TreePath.composed([source] + $0) }
+            let choices = paths.compactMap(terms.choices.includes)
+            guard choices.isEmpty else { return choices.contains(false) ? .excluded : nil }
+            return terms.isInherited(paths[0]) ? nil : try secret(in: file, called: segments.last ?? "")
+        }
+    }
+
+    private func secret(in file: SourceFile, called name: String) throws(StorageError) -> Privacy? {
+        let key = [file.path, file.version].hashValue
+        if let secret = known.withLock({ $0[key] }) { return secret }
+        let head = try file.head(SecretName(name).headLength(ofFileWith: file.length.bytes))
+        let secret = Privacy(ofFile: name, length: file.length) { _ in head }
+        known.withLock {
+            if $0.count >= Self.memoryLimit { $0 = [:] }
+            $0[key] = .some(secret)
+        }
+        return secret
+    }
+}

@@ -1,0 +1,85 @@
+import Primitives
+
+/// The owner's word on whether some files of a tree or of a folder source are public.
+public struct PathChoice: Codable, Equatable, Sendable {
+    /// The most choices for one account or source.
+    public static let limit = 500
+
+    /// A path that begins with the account or the source. It also stands for all paths below it, and `*` for any text.
+    public let pattern: String
+    public let isIncluded: Bool
+
+    /// The more exact of two patterns comes later, and so counts.
+    /// - Parameter folder: what the patterns are relative to.
+    public static func all(including: [String], excluding: [String], in folder: String = "") throws(AdminError)
+        -> [PathChoice]
+    {
+        var all: [PathChoice] = []
+        for (text, isIncluded) in including.map({ ($0, true) }) + excluding.map({ ($0, false) }) {
+            guard !TreePath.segments(of: text).isEmpty else {
+                throw AdminError(.unusable, "“\(text.excerpt)” names no file; give a path, or '*' for all files.")
+            }
+            let pattern = try TreePath.checked(TreePath.segments(of: folder + "/" + text))
+            all.append(PathChoice(pattern: pattern, isIncluded: isIncluded))
+        }
+        return all.sorted { $0.exactness < $1.exactness }
+    }
+
+    /// The account or the source.
+    public var owner: String { TreePath.segments(of: pattern).first ?? "" }
+
+    private var exactness: Int { pattern.utf8.count { $0 != UInt8(ascii: "*") } }
+
+    public func matches(_ path: String) -> Bool {
+        var (wanted, rest) = (pattern.utf8[...], path.utf8[...])
+        // Where to go on if the last star has to take one more byte.
+        var star: (wanted: Substring.UTF8View, rest: Substring.UTF8View)?
+        while !wanted.isEmpty || rest.first ?? UInt8(ascii: "/") != UInt8(ascii: "/") {
+            if wanted.first == UInt8(ascii: "*") {
+                wanted = wanted.dropFirst()
+                star = (wanted, rest)
+            } else if !wanted.isEmpty, wanted.first == rest.first {
+                (wanted, rest) = (wanted.dropFirst(), rest.dropFirst())
+            } else if let last = star, !last.rest.isEmpty {
+                (wanted, rest) = (last.wanted, last.rest.dropFirst())
+                star = (wanted, rest)
+            } else {
+                return false
+            }
+        }
+        return true
+    }
+
+    /// The options of a command that make this choice for each path.
+    public static func options(_ paths: some Sequence<String>, isIncluded: Bool) -> String {
+        paths.map { "--\(isIncluded ? "include" : "exclude") " + ($0.hasPrefix("-") ? "./" + $0 : $0).shellQuoted }
+            .joined(separator: " ")
+    }
+}
+
+extension [PathChoice] {
+    /// What the latest choice for a path says; nil if there is none.
+    public func includes(_ path: String) -> Bool? { last { $0.matches(path) }?.isIncluded }
+}
+
+/// The body of `POST /v1/secrets`. See `PathChoice.pattern`.
+public struct SecretsRequest: Codable, Equatable, Sendable {
+    public var include: [String]?
+    public var exclude: [String]?
+
+    public init(include: [String], exclude: [String]) { (self.include, self.exclude) = (include, exclude) }
+}
+
+/// `GET /v1/secrets`: the files of trees and folder sources that seem to be secret.
+public struct SecretsView: Codable, Equatable, Sendable {
+    /// Everybody can open these paths, although nobody has chosen that.
+    public var exposed: [String] = []
+    /// Sources do not serve these, until they are included. Only `GET` looks for them.
+    public var heldBack: [String] = []
+    /// For each account and source, the earliest first.
+    public var choices: [PathChoice] = []
+    /// What a `POST` has withdrawn, and which copies are beyond the node's reach.
+    public var remarks: [String] = []
+
+    public init() {}
+}

@@ -1,0 +1,108 @@
+"""Keys, passwords and dumps in posted folders and in sources."""
+
+import gzip
+import re
+from pathlib import Path
+
+from harness.network import Network, Node, Plan, until
+from harness.releases import Release
+from harness.source_scene import SMALL, TIMEOUT, listed
+from harness.tree_scene import TreeScene
+from harness.visitors import Visitor
+
+KEY = b"-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmUAAAAEbm9uZQ\n"
+DUMP = b"-- MySQL dump 10.13\nINSERT INTO users VALUES ('anna');\n"
+PUBLIC = {"Release.key": b"-----BEGIN PGP PUBLIC KEY BLOCK-----\n", "schema.sql": b"CREATE TABLE users (name text);\n"}
+
+
+def fill(scene: TreeScene, name: str) -> Path:
+    """The folder's name makes its secrets differ from those of others."""
+    root, _ = scene.fill(name, {"app": SMALL, "old/app": SMALL})
+    secrets = {"deploy": KEY + name.encode(), "old/shop.gz": gzip.compress(DUMP + name.encode())}
+    for path, content in (PUBLIC | secrets).items():
+        (root / path).write_bytes(content)
+    return root
+
+
+def advice(text: str, option: str) -> str:
+    """The words that a message suggests. It calls the program by the name of its file."""
+    return re.sub(r"^\S+ secrets", "potluck secrets", re.search(f"`([^`]*--{option} [^`]*)`", text)[1])
+
+
+def posted(scene: TreeScene) -> None:
+    expect, node = scene.figures.expect, scene.node
+    node.succeed("account", "add", "far")
+    for name, way in ("near", ""), ("far", f"--node {node.url}"):
+        root, before, post = fill(scene, name), listed(node), f"potluck post {way} --as {name}/ ."
+        token = {"POTLUCK_TOKEN": node.succeed("account", "token", "far")}
+        stop = scene.attempt(post, root, **token)
+        expect(f"{name}: `post` stops at", (stop.returncode, re.findall("“(.*?)”", stop.stderr)), (1, ["deploy", "old/shop.gz"]))
+        expect("  files that are posted", listed(node) - before, set())
+        scene.run(f"{post} {advice(stop.stderr, 'exclude')}", root, **token)
+        expect("  after its advice", scene.index(f"{name}/") + scene.index(f"{name}/old/"), ["old/", "app", "Release.key", "schema.sql", "app"])
+        scene.run(f"{post} --include deploy", root, **token)
+        (root / "deploy").write_bytes(KEY + b"new")
+        expect("  both choices are remembered", scene.publish(root, f"{name}/", way, **token), {"changed": 1, "unchanged": 4})
+        scene.run(f"{post} --exclude deploy", root, **token)
+        expect("  an exclusion withdraws at once", [scene.status(f"{name}/{path}") for path in ("deploy", "old/shop.gz")], [404, 404])
+    root = fill(scene, "several")
+    stop = scene.attempt("potluck post app deploy schema.sql", root)
+    expect("several files stop at", (stop.returncode, re.findall("“(.*?)”", stop.stderr)), (1, ["deploy"]))
+    for options, count in ("--exclude deploy", 1), ("--private", 2), ("--include deploy", 2), ("", 2):
+        expect(f"  links with “{options}”", len(scene.run(f"potluck post {options} app deploy", root).split()), count)
+    expect("problems", node.troubles("exposedSecrets"), [])
+
+
+def sources(scene: TreeScene) -> None:
+    expect, root = scene.figures.expect, fill(scene, "source")
+    said = scene.run("potluck source add held . 2>&1", root)
+    expect("a new source names", re.findall("“(.*?)”", said), ["deploy", "old/shop.gz"])
+    (root / "later").write_bytes(KEY)
+    (root / "alias").symlink_to("deploy")
+    expect("  it serves", scene.status("held/app"), 200)
+    (root / "app").write_bytes(DUMP)
+    paths = "deploy", "deploy.sha256", "old/shop.gz", "later", "alias", "app"
+    expect("  but none of", {scene.status(f"held/{path}") for path in paths}, {404})
+    expect("  its index", scene.index("held/"), ["old/", "Release.key", "schema.sql"])
+    expect("  `secrets` lists", scene.node.ask("secrets")["heldBack"], [f"held/{path}" for path in ("alias", "app", "deploy", "later", "old/shop.gz")])
+    scene.run(advice(said, "include"), root)
+    file = scene.post(f"{scene.node.url}/held/deploy")
+    scene.run("potluck secrets --exclude held/deploy", root)
+    expect("  after an exclusion", scene.status("held/deploy"), 404)
+    scene.wait_for_end([file])
+    expect("a mistyped source", "no account or folder source" in scene.attempt("potluck secrets --include hold/a", root).stderr, True)
+
+
+def restart(node: Node, program: str) -> None:
+    node.stop()
+    node.program = program
+    node.start()
+    until(TIMEOUT, lambda: node.command("source", "list").returncode == 0, "the node answers again")
+
+
+def inherited(scene: TreeScene) -> None:
+    expect, root = scene.figures.expect, fill(scene, "inherited")
+    with Network(Release.V0_4.program(), [Plan("anna", "DE")], scene.folder.folder("released")) as network:
+        [node] = network.nodes
+
+        def served() -> list[str]:
+            paths = [f"{top}/{path}" for top in ("site", "tree") for path in ("deploy", "later", "old/shop.gz")]
+            return [path for path in paths if Visitor(node).request("GET", f"/{path}").status == 200]
+
+        def named() -> list[str]:
+            node.succeed("status")
+            return re.findall("“(.*?)”", "".join(node.troubles("exposedSecrets")))
+
+        node.succeed("post", "--as", "tree/", str(root))
+        node.succeed("source", "add", "site", str(root))
+        before = ["site/deploy", "site/old/shop.gz", "tree/deploy", "tree/old/shop.gz"]
+        restart(node, scene.program)
+        until(TIMEOUT, lambda: named() == before, "`status` names what the released program has published")
+        expect("the same folder is posted again", node.command("post", "--as", "tree/", str(root)).returncode, 0)
+        (root / "later").write_bytes(KEY)
+        restart(node, scene.program)
+        expect("what is served after an update", served(), before)
+        node.succeed("secrets", "--include", "site/deploy", "--include", "tree/old")
+        expect("  what `status` names after two inclusions", named(), ["site/old/shop.gz", "tree/deploy"])
+        scene.run(advice(node.succeed("status"), "exclude"), root)
+        expect("  after its advice", (served(), named()), (["site/deploy", "tree/old/shop.gz"], []))
