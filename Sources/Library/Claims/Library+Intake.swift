@@ -1,6 +1,5 @@
 import Catalogue
 import Claims
-import Dispatch
 import Operations
 import Primitives
 import Storage
@@ -8,18 +7,18 @@ import Synchronization
 
 // The one way by which the bytes of links, publications and paths come in.
 extension Library {
-    private static let disk = DispatchQueue(label: "potluck.posting")
-
     /// Writes files to the disk and hashes them, for `post`.
     func receive<Value: Sendable>(_ upload: TreeUpload, post: ([IngestedFile]) async throws -> Value) async throws
         -> Value
     {
         switch upload {
         case .one(let request, let body):
-            try await node.host.accepting(batch: nil) { try await post([$0.ingest(body, length: request.length)]) }
+            try await node.host.accepting(batch: nil) {
+                try await post([Intake(folder: $0, contents: contents).take(body, length: request.length)])
+            }
         case .many(let files):
             try await node.host.accepting(batch: files.count) { folder in
-                try await post(Self.disk.perform { try folder.ingest(files.map(\.content)) })
+                try await post(Intake(folder: folder, contents: contents).take(files.map(\.content)))
             }
         }
     }
@@ -58,16 +57,6 @@ extension Library {
             .conflict,
             "The file was not posted: it is denied here for legal reasons; `\(program) deny --undo \(denial)` allows it again."
         )
-    }
-}
-
-extension PieceFolder {
-    func ingest(_ body: any AsyncSequence<[UInt8], any Error> & Sendable, length: ByteCount) async throws
-        -> IngestedFile
-    {
-        let ingest = try ingest(expecting: length)
-        for try await chunk in body { try await ingest.write(chunk) }
-        return try await ingest.finish()
     }
 }
 

@@ -21,6 +21,19 @@ extension Library {
         }
     }
 
+    /// Publishes bytes that the node has already, without the room that an upload needs.
+    public func publish(storedBytes body: any AsyncSequence<[UInt8], any Error> & Sendable, as upload: Upload)
+        async throws
+    {
+        try await records.checkRoom(
+            for: upload, sent: allowances.sent(by: upload.account), node.recent(), needsDisk: false)
+        let id = try await node.host.accepting(batch: nil) {
+            try await Intake(folder: $0, contents: contents).stored(body, length: upload.length).id
+        }
+        _ = try await publish(
+            LocalFile(node.host.open(id), length: upload.length), for: upload.account, with: upload.options)
+    }
+
     /// Posts a file that is on this machine already.
     public func publish(
         _ file: LocalFile, for account: String, with options: PublishingOptions, finishing upload: Upload? = nil,
@@ -37,7 +50,7 @@ extension Library {
         defer { allowances.giveBack(unused, to: account) }
         return try await node.host.accepting(batch: nil) { folder in
             let hashed = try await hashingLocks.perform(for: [account]) {
-                try await folder.ingest(file.bytes, length: file.length)
+                try await Intake(folder: folder, contents: self.contents).take(file.bytes, length: file.length)
             }
             let link = options.isPrivate ? PrivateLink(withNewKeyTo: hashed.digests.fileID) : nil
             var new = try await publication(of: link?.file ?? hashed.digests.fileID, file, for: account, with: options)

@@ -111,7 +111,9 @@ extension Records {
         return max(.zero, limits.compactMap(\.self).reduce(PieceGeometry.lengthLimit, min))
     }
 
-    public func checkRoom(for upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {
+    public func checkRoom(for upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot, needsDisk: Bool = true)
+        throws(AdminError)
+    {
         let (account, length) = (try account(named: upload.account), upload.length)
         try checkRoomForPublication(by: account.name)
         guard unfinishedUploads(of: account.name).count < Upload.limit else {
@@ -145,7 +147,7 @@ extension Records {
         // While a file is being posted, it is on the disk twice.
         // What other accounts have only announced does not count.
         let promised = unfinished.reduce(0) { $0 + $1.length.bytes - $1.offset }
-        guard length * 2 + ByteCount(promised) <= snapshot.facts.freeDisk else {
+        guard !needsDisk || length * 2 + ByteCount(promised) <= snapshot.facts.freeDisk else {
             throw AdminError(
                 .noRoom, "The node's disk has no room for this file: an upload needs twice the file's \(length).")
         }

@@ -29,7 +29,7 @@ extension Library {
         let (account, requests) = (try store.current.account(named: name), upload.requests)
         guard var together = requests.first else { return [] }
         together.length = requests.reduce(.zero) { $0 + $1.length }
-        try await node.current().check(together)
+        try await node.current().check(together, lengths: requests.map(\.length))
         trees.arriving.withLock { $0[name, default: .zero] += together.length }
         defer { trees.arriving.withLock { $0[name]? -= together.length } }
         try checkRoom(of: account, forRecords: requests.count, records, await node.recent())

@@ -1,4 +1,5 @@
 public import Catalogue
+import Overlay
 public import Primitives
 
 /// Makes and ends the claims that commands ask for.
@@ -64,7 +65,7 @@ extension NodeOperations {
     {
         guard var together = files.first?.request else { return [] }
         together.length = files.reduce(.zero) { $0 + $1.request.length }
-        try reading.check(together)
+        try reading.check(together, lengths: files.map(\.request.length))
         let links = try await publishing.post(files)
         let after = await self.reading()
         var latest: [FileID: Posting] = [:]
@@ -97,13 +98,26 @@ extension NodeOperations {
 }
 
 extension NodeSnapshot {
+    /// The disk that files need at least. One with the length of a stored file may have its bytes, and then needs none.
+    /// - Complexity: grows with the number of known files.
+    public func leastRoom(for lengths: [ByteCount]) -> ByteCount {
+        var unknown = Set(lengths)
+        overlay.catalogue.entries.summarise { file, summary in
+            if unknown.contains(summary.length), overlay.catalogue.route(of: file)?.own == .complete {
+                unknown.remove(summary.length)
+            }
+        }
+        return lengths.filter(unknown.contains).reduce(.zero, +)
+    }
+
     /// Throws if the file has expired, or does not fit on the disk.
-    public func check(_ question: PostRequest) throws(AdminError) {
+    /// - Parameter lengths: those of the files, if the request stands for several.
+    public func check(_ question: PostRequest, lengths: [ByteCount]? = nil) throws(AdminError) {
         let name = question.name
         if let expires = question.expires, expires <= facts.wallClock {
             throw AdminError(.unusable, "“\(name)” would have expired already; give a future time with --expires.")
         }
-        guard question.length <= facts.freeDisk else {
+        guard question.length <= facts.freeDisk || leastRoom(for: lengths ?? [question.length]) <= facts.freeDisk else {
             throw AdminError(
                 .noRoom,
                 "“\(name)” takes \(question.length), and only \(facts.freeDisk) may still be stored here; "

@@ -3,8 +3,8 @@ import Glibc
 import Primitives
 import Synchronization
 
-/// A file that is being received, under a temporary name. The file is removed when the last reference to this object is
-/// gone, unless it was moved to its final place.
+/// A file that is being received, under a temporary name. That name is removed when the last reference to this object is
+/// gone.
 final class IncomingFile: Sendable {
 
     let file: OpenFile
@@ -12,17 +12,30 @@ final class IncomingFile: Sendable {
     private let path: String
     private let isPlaced = Mutex(false)
 
-    init(in folder: PieceFolder) throws(StorageError) {
+    /// - Parameter stored: a file of the folder, of which this one is only a hard link. It cannot be written then.
+    init(in folder: PieceFolder, sharing stored: FileID? = nil) throws(StorageError) {
         try folder.checkMounted()
         self.folder = folder
         // A disk that was mounted late may have files of earlier runs.
         let number = UInt64.random(in: 0 ... .max)
         path = folder.incomingPath + "/\(number)"
-        file = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
+        guard let source = stored.map(folder.path(of:)) else {
+            file = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
+            return
+        }
+        // The symbolic link to a source's file is refused here.
+        file = try OpenFile(source, O_RDONLY | O_NOFOLLOW)
+        guard link(source, path) == 0 else { throw StorageError(code: errno, path: source) }
     }
 
-    deinit {
-        if !isPlaced.withLock({ $0 }) { unlink(path) }
+    // The name also stays after a move onto another link to the same bytes.
+    deinit { unlink(path) }
+
+    /// Reads the whole file, and returns when it is on the disk.
+    func hashed() throws(StorageError) -> IngestedFile {
+        let (digests, sha256) = try hashFile(on: file.descriptor, length: file.length(), path: folder.path)
+        try file.synchronize()
+        return IngestedFile(digests: digests, sha256: sha256, bytes: .incoming(self))
     }
 
     /// Moves the file to its final place. The move is not durable yet. The file's content must be on the disk

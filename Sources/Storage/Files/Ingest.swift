@@ -182,4 +182,10 @@ extension PieceFolder {
     public func ingest(expecting length: ByteCount? = nil) throws(StorageError) -> Ingest {
         try Ingest(in: self, expecting: length)
     }
+
+    /// Takes a stored file as if it had just been received, without room for a second copy. Reads all of it, so the
+    /// digests are those of the bytes on the disk.
+    public func ingest(storedAs file: FileID) throws(StorageError) -> IngestedFile {
+        try IncomingFile(in: self, sharing: file).hashed()
+    }
 }

@@ -27,10 +27,5 @@ public struct ArrivingFile: Sendable {
     public var reader: ByteReader { incoming.file.reader(of: FileID(.zero)) }
 
     /// Like `Ingest.finish`.
-    public func finish() throws(StorageError) -> IngestedFile {
-        let (digests, sha256) = try hashFile(
-            on: incoming.file.descriptor, length: incoming.file.length(), path: incoming.folder.path)
-        try incoming.file.synchronize()
-        return IngestedFile(digests: digests, sha256: sha256, bytes: .incoming(incoming))
-    }
+    public func finish() throws(StorageError) -> IngestedFile { try incoming.hashed() }
 }

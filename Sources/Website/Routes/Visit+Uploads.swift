@@ -39,6 +39,9 @@ extension Visit {
             let old = try records.corrected(by: StableName(account: account.name, name: name))
             (upload.options.replaces, upload.options.name) = (old.id, old.name(forFileCalled: original ?? name))
         }
+        if upload.length * 2 > snapshot.facts.freeDisk, snapshot.leastRoom(for: [upload.length]) == .zero {
+            return try await site.library.publish(storedBytes: paidBody, as: upload)
+        }
         upload.expires = site.now() + .seconds(3600)
         try await site.library.uploads.begin(upload, sent: site.library.allowances.sent(by: account.name), snapshot)
         do {

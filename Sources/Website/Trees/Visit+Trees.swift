@@ -157,7 +157,7 @@ extension Visit {
             replicas: try form.number("copies", in: 0...PublishingOptions.replicasLimit(for: account)))
     }
 
-    private var paidBody: AsyncThrowingStream<[UInt8], any Error> {
+    var paidBody: AsyncThrowingStream<[UInt8], any Error> {
         AsyncThrowingStream { [site, account, user, body = request.body] in
             let bytes = try await body.next()
             try user?.checkAccess(in: site.library)

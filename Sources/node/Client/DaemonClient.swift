@@ -90,6 +90,22 @@ struct DaemonClient: Sendable {
         return try await ask(AdminAPI.Path.files)
     }
 
+    /// Whether the files fit if those are stored already whose lengths the node knows. Only their bytes can show that.
+    func mayHave(enoughOf lengths: [ByteCount], toFit room: ByteCount) async throws -> Bool {
+        var (unasked, needed) = (Set(lengths).sorted(by: >)[...], ByteCount.zero)
+        let counts = Dictionary(lengths.map { ($0, Int64(1)) }, uniquingKeysWith: +)
+        while !unasked.isEmpty, needed <= room {
+            var unknown = Set(unasked.prefix(FileSearch.resultLimit))
+            unasked = unasked.dropFirst(unknown.count)
+            // An answer has only some of the files.
+            while case let found = try await files(matching: FileSearch(lengths: Array(unknown))).map(\.length),
+                !unknown.isDisjoint(with: found)
+            { unknown.subtract(found) }
+            needed = unknown.reduce(needed) { $0 + $1 * counts[$1, default: 1] }
+        }
+        return needed <= room
+    }
+
     /// The files among which to look for these names, links or beginnings of IDs. They are all files unless each text
     /// matches exactly, since a similar name is then accepted or suggested.
     func files(for texts: [String]) async throws -> [FileView] {

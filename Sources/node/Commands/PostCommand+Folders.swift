@@ -31,8 +31,9 @@ extension PostCommand {
 
     func post(to remote: RemoteNode) async throws {
         guard !isFolder else {
-            _ = try await sendFolder(as: stableName ?? remote.account, to: remote) { count, size in
-                Terminal.remark("Sending \(HumanReadable.count(count, "file", "files")), \(size).")
+            _ = try await sendFolder(as: stableName ?? remote.account, to: remote) { lengths in
+                Terminal.remark(
+                    "Sending \(HumanReadable.count(lengths.count, "file", "files")), \(lengths.reduce(.zero, +)).")
             }
             return
         }
@@ -50,9 +51,9 @@ extension PostCommand {
 
     func postFolder(as target: String, to daemon: DaemonClient) async throws {
         let spentBefore = wait ? try await ReplicationWaiter.bytesSent(daemon) : .zero
-        let files = try await sendFolder(as: target, to: daemon) { count, size in
-            let estimate = try await estimate(postingOptions().merging(["length": "\(size.bytes)"]) { $1 }, daemon)
-            for line in Self.lines(estimate, of: HumanReadable.count(count, "new file", "new files")) {
+        let files = try await sendFolder(as: target, to: daemon) { lengths in
+            let estimate = try await estimate(lengths: lengths, postingOptions(), daemon)
+            for line in Self.lines(estimate, of: HumanReadable.count(lengths.count, "new file", "new files")) {
                 Terminal.remark(line)
             }
         }
@@ -71,7 +72,7 @@ extension PostCommand {
     }
 
     private func sendFolder(
-        as name: String, to receiver: any TreeReceiver, announce: @escaping (Int, ByteCount) async throws -> Void
+        as name: String, to receiver: any TreeReceiver, announce: @escaping ([ByteCount]) async throws -> Void
     ) async throws -> [FileID] {
         let target = try TreeFolder(checking: name)
         var parameters = try postingOptions()

@@ -7,7 +7,8 @@ extension PostCommand {
     /// - Parameter mayHaveCopies: whether a known file of the same length has copies. The node can tell whether the two
     ///   files are the same only after it has read the new one.
     static func lines(_ estimate: EstimateView, of what: String, mayHaveCopies: Bool = false) -> [String] {
-        var lines = ["\(what): \(estimate.length) of the \(estimate.freeDisk) that can still be stored here."]
+        let room = estimate.fitsDisk ? " of the \(estimate.freeDisk) that can still be stored here" : ""
+        var lines = ["\(what): \(estimate.length)\(room)."]
         guard estimate.replicas > 0 else { return lines + ["No copies on other nodes."] }
         let share = HumanReadable.percent(estimate.sentFromHere, of: estimate.share)
         let all = estimate.replicas == 1 ? "" : " (\(estimate.copies) in all)"

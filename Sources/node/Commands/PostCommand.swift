@@ -318,9 +318,13 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     /// Throws if the disk has no room.
-    func estimate(_ parameters: [String: String], _ daemon: DaemonClient) async throws -> EstimateView {
+    func estimate(lengths: [ByteCount], _ parameters: [String: String], _ daemon: DaemonClient) async throws
+        -> EstimateView
+    {
+        let parameters = parameters.merging(["length": "\(lengths.reduce(.zero, +).bytes)"]) { $1 }
         let estimate: EstimateView = try await daemon.ask(AdminAPI.Path.estimate, parameters)
-        guard !estimate.fitsDisk else { return estimate }
+        if estimate.fitsDisk { return estimate }
+        if try await daemon.mayHave(enoughOf: lengths, toFit: estimate.freeDisk) { return estimate }
         // With a bucket, only each single file has to fit, and the node checks that.
         guard try await (daemon.ask(AdminAPI.Path.status) as StatusView).store?.bucket != nil else {
             throw CommandError(
@@ -336,7 +340,6 @@ struct PostCommand: AsyncParsableCommand {
     ) async throws {
         let total = sources.reduce(ByteCount.zero) { $0 + $1.length }
         var parameters = postingOptions
-        parameters["length"] = "\(total.bytes)"
         // If a private file gets a new link, the nodes treat it as a new file.
         let search = FileSearch(lengths: Array(Set(sources.map(\.length)).prefix(FileSearch.resultLimit)))
         let known = try await daemon.files(matching: search).filter {
@@ -348,7 +351,7 @@ struct PostCommand: AsyncParsableCommand {
             let isLinked = detail?.claims?.contains { $0.kind == .link && $0.account == nil } ?? true
             parameters["earlier"] = isLinked ? "\(earlier.id)" : nil
         }
-        let estimate = try await estimate(parameters, daemon)
+        let estimate = try await estimate(lengths: sources.map(\.length), parameters, daemon)
         let what = sources.count == 1 ? "“\(sources[0].name)”" : "\(sources.count) files"
         let copiedLengths = Set(known.filter { $0.replicas > 0 }.map(\.length))
         let mayHaveCopies = sources.contains { copiedLengths.contains($0.length) }

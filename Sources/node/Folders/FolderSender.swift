@@ -18,8 +18,8 @@ struct FolderSender {
     /// The paths in the folder that the command includes and excludes.
     let chosen: (include: [String], exclude: [String])
     let receiver: any TreeReceiver
-    /// Called before files are sent, with their number and size.
-    let announce: (Int, ByteCount) async throws -> Void
+    /// Called before files are sent, with their lengths.
+    let announce: ([ByteCount]) async throws -> Void
 
     /// The folder is looked at again after each step that takes time, so that the tree is one state of it.
     func send() async throws -> (view: TreeView, files: [FileID]) {
@@ -80,7 +80,7 @@ struct FolderSender {
 
     private func stage(_ files: [FolderScan.File]) async throws -> Set<FileID> {
         let total = files.reduce(ByteCount.zero) { $0 + $1.version.length }
-        try await announce(files.count, total)
+        try await announce(files.map(\.version.length))
         var rest = try files.map {
             try PostSource(path: $0.realPath, name: TreePath.segments(of: $0.path).last, mediaType: nil)
         }[...]

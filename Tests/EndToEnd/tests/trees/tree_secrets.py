@@ -1,12 +1,15 @@
-"""Keys, passwords and dumps in posted folders and in sources."""
+"""Keys, passwords and dumps in posted folders and in sources, and posts on a disk without room."""
 
 import gzip
+import os
 import re
+import subprocess
 from pathlib import Path
 
+from harness.figures import Skipped
 from harness.network import Network, Node, Plan, until
 from harness.releases import Release
-from harness.source_scene import SMALL, TIMEOUT, listed
+from harness.source_scene import SMALL, TIMEOUT, listed, write
 from harness.tree_scene import TreeScene
 from harness.visitors import Visitor
 
@@ -106,3 +109,34 @@ def inherited(scene: TreeScene) -> None:
         expect("  what `status` names after two inclusions", named(), ["site/old/shop.gz", "tree/deploy"])
         scene.run(advice(node.succeed("status"), "exclude"), root)
         expect("  after its advice", (served(), named()), (["site/deploy", "tree/old/shop.gz"], []))
+
+
+def full_disk(scene: TreeScene) -> None:
+    if os.geteuid() != 0:
+        raise Skipped("only root can mount a small disk")
+    expect, disk = scene.figures.expect, scene.folder.folder("disk")
+    root, files = scene.fill("stored", {"film": 12_000_001, "note": SMALL})
+    other = scene.folder.path / "other"
+    write(other, len(files["film"]))
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=60m", "disk", disk], check=True)
+    try:
+        with Network(scene.program, [Plan("anna", "DE")], disk) as network:
+            [node], film = network.nodes, str(root / "film")
+            node.succeed("post", film, str(root / "note"))
+            # Only the reserve for the database stays free.
+            (disk / "filler").write_bytes(bytes(node.ask("status")["freeDisk"] + 100_000))
+            ways = [
+                ["--budget", "1GB", film], ["--name", "other", "--expires", "7d", film], ["--private", film],
+                ["--as", "show/film", "--title", "Bees", film], ["--as", "copy/", str(root)], [film, str(root / "note")],
+            ]  # fmt: skip
+            expect("posts of stored bytes that fail", [done.stderr for way in ways if (done := node.command("post", *way)).returncode], [])
+            job = Visitor(node, {"Authorization": "Bearer " + node.succeed("account", "token", "job")})
+            expect("  the same by PUT", [job.request("PUT", path, files["film"]).status for path in ("/job/film", "/job/a/film")], [201, 201])
+            expect("  readers get them", Visitor(node).request("GET", "/copy/film").body == files["film"], True)
+            expect("other bytes of that length", "no room" in node.command("post", str(other)).stderr, True)
+            with max((node.data / "files").glob("??/*"), key=lambda path: path.stat().st_size).open("r+b") as stored:
+                stored.write(b"damage")
+            expect("a damaged file does not stand in", "no room" in node.command("post", film).stderr, True)
+            expect("what is left behind", os.listdir(node.data / "files/incoming"), [])
+    finally:
+        subprocess.run(["umount", "--lazy", disk], check=True)
