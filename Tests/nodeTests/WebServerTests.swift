@@ -21,6 +21,23 @@ import Testing
         #expect(secure.contains(sign) && !plain.contains(sign))
     }
 
+    @Test(arguments: [
+        ([Int](), false), ([1, 22, 1], false), ([1, 25, 0], false), ([1, 25, 1], true), ([1, 26, 3], true),
+    ])
+    func `nginx is asked for HTTP2 in the way of its version`(version: [Int], isNew: Bool) throws {
+        func lines(_ url: String) throws -> [Substring] {
+            WebServer.nginx.configuration(of: try #require(WebServer.Site(url)), node: "a:1", nginxVersion: version)
+                .split(separator: "\n").filter { $0.contains("http2") }
+        }
+        let old: [Substring] = ["    listen 443 ssl http2;", "    listen [::]:443 ssl http2;"]
+        #expect(try lines("https://a.example") == (isNew ? ["    http2 on;"] : old))
+        #expect(try lines("http://a.example").isEmpty)
+    }
+
+    @Test func `Caddy's configuration has the option for paused downloads where old versions do not read it`() throws {
+        #expect(try text(.caddy, "https://a.example").contains(/\n#\s+write_idle 70m\n/))
+    }
+
     @Test func `the port of the URL is filled in`() throws {
         let nginx = try text(.nginx, "https://a.example:8443").matches(of: /listen (\S+?)[ ;]/).map(\.1)
         #expect(nginx == ["80", "[::]:80", "8443", "[::]:8443"])

@@ -29,13 +29,24 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
     }
 
     /// The first whose program is on this machine.
-    static var installed: WebServer? {
-        allCases.first { server in
-            let programs = server == .apache ? ["apache2", "httpd"] : [server.rawValue]
-            return ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin"].contains { folder in
-                programs.contains { FileManager.default.fileExists(atPath: "\(folder)/\($0)") }
-            }
-        }
+    static var installed: WebServer? { allCases.first { $0.executable != nil } }
+
+    /// Nil if it is not on this machine.
+    private var executable: String? {
+        let path = ProcessInfo.processInfo.environment["PATH"]?.split(separator: ":").filter { $0.hasPrefix("/") } ?? []
+        let names = self == .apache ? ["apache2", "httpd"] : [rawValue]
+        return (path + ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin"])
+            .flatMap { folder in names.map { "\(folder)/\($0)" } }.first { FileManager.default.fileExists(atPath: $0) }
+    }
+
+    /// The numbers in the version of this machine's nginx; empty if they are unknown.
+    static var nginxVersion: [Int] {
+        guard let executable = nginx.executable else { return [] }
+        let (process, output) = (Process(), Pipe())
+        (process.executableURL, process.arguments, process.standardError) = (URL(filePath: executable), ["-v"], output)
+        guard (try? process.run()) != nil, let said = try? output.fileHandleForReading.readToEnd() else { return [] }
+        let version = String(decoding: said, as: UTF8.self).firstMatch(of: #//([0-9.]+)/#)?.1
+        return version?.split(separator: ".").compactMap { Int($0) } ?? []
     }
 
     private static let example = (host: "potluck.example.org", node: "127.0.0.1:8080")
@@ -55,13 +66,20 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
 
     /// The whole configuration for the node's own host name.
     /// - Parameter node: the address and port at which the web server reaches the node.
-    func configuration(of site: Site, node: String) -> String {
+    func configuration(of site: Site, node: String, nginxVersion: @autoclosure () -> [Int] = Self.nginxVersion)
+        -> String
+    {
         var text = template.site.replacing(#/# Replace potluck.*\n/#, with: "")
         let (plain, secure) = site.isSecure ? (80, site.port) : (site.port, 443)
         switch self {
         case .nginx:
             if !site.isSecure { text.replace(#/ *(listen .* ssl|ssl_certificate).*\n/#, with: "") }
-            text.replace(#/ *# Without a certificate.*\n/#, with: "")
+            text.replace(#/ *# (Without a certificate|From nginx).*\n/#, with: "")
+            // Older versions refuse the new form, and newer ones warn of the old.
+            if !nginxVersion().lexicographicallyPrecedes([1, 25, 1]) {
+                text.replace(" ssl http2;", with: " ssl;")
+                text.replace("    ssl_certificate ", with: "    http2 on;\n    ssl_certificate ")
+            }
             text.replace(#/(listen (?:\[::\]:)?)(80|443)\b/#) { "\($0.1)\($0.2 == "80" ? plain : secure)" }
         case .apache:
             if !site.isSecure { text = text.components(separatedBy: "\n# The same with https.")[0] }

@@ -12,7 +12,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -34,6 +34,7 @@ from harness.websites import (
     Protocol,
     WebServer,
     Website,
+    run,
 )  # fmt: skip
 
 TOOLS = ("curl", "iproute2", "openssl", "procps")
@@ -83,6 +84,8 @@ NAMES = (
 )
 NAMED_LENGTH = 20_000
 COPIED_WITHIN = 60
+# A stranger's upload: far more than the buffers of connections hold.
+UPLOAD_LENGTH = 50_000_000
 TEXT_LINES = 100_000
 # A mistake in a configuration, by `node status`: seconds.
 NOTICED_WITHIN = 60
@@ -99,6 +102,7 @@ def measure(server: type[WebServer], program: str, folder: Folder, figures: Figu
         measure_readers(network.nodes[0], folder, files[LENGTH], figures)
         measure_names(network, folder, figures)
         measure_text(network.nodes[0], folder, figures)
+        measure_bodies(network.nodes[0], figures)
         report_troubles("lines in `node status` to confirm the proxy", network.nodes[0], figures, 1)
         report_troubles("  where that was done", network.nodes[1], figures, 0)
         figures.title(f"Proxies: readers who take long, behind {server.name}")
@@ -380,6 +384,34 @@ def is_fetched(site: Website, target: str, name: str, content: bytes) -> bool:
     ]  # fmt: skip
     outcome = subprocess.run(command, check=False, env=ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True)
     return outcome.returncode == 0 and (into / name).is_file() and (into / name).read_bytes() == content
+
+
+# Uploads, which web servers like to store
+
+
+def measure_bodies(site: Website, figures: Figures) -> None:
+    figures.heading("stored of a stranger's upload of unknown length")
+    for protocol, target in itertools.product(PROTOCOLS, ("/a/b.zip", "/-/uploads/a")):
+        command = site.curl(site.internet.readers[0], target, protocol, "--upload-file", "-", "--header", "Expect:")
+        before = size_of_open_files(site)
+        with subprocess.Popen(command, env=ENVIRONMENT, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as curl:
+            with suppress(BrokenPipeError):
+                for _ in range(UPLOAD_LENGTH // 100_000):
+                    curl.stdin.write(bytes(100_000))
+            stored = max(0, size_of_open_files(site) - before)
+        figures.promise(f"{target}, {protocol.name}", megabytes(stored), "less than a tenth", stored < UPLOAD_LENGTH // 10)
+
+
+def size_of_open_files(site: Website) -> int:
+    """On the whole machine. Web servers delete their temporary files as soon as they have opened them."""
+    sizes = {}
+    for process in run("ip", "netns", "pids", site.space).split():
+        with suppress(OSError):
+            for descriptor in Path("/proc", process, "fd").iterdir():
+                with suppress(OSError):
+                    facts = descriptor.stat()
+                    sizes[facts.st_dev, facts.st_ino] = facts.st_size
+    return sum(sizes.values())
 
 
 # Text, which web servers like to compress

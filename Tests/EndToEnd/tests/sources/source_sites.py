@@ -50,6 +50,10 @@ def old_links(kind: type[Site], scene: Scene) -> None:
             found = senders(scene, site, files)
             scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
         scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+        if kind is NginxSite:
+            status = output("curl", "--silent", "--output", os.devnull, "--write-out", "%{http_code}", "--request", "GET", "--data", "a" * 2000,
+                            "--header", "Transfer-Encoding: chunked", f"{site.url}/files/{next(iter(files))}")  # fmt: skip
+            scene.figures.expect("  a download with a body, which nginx would store", status, "413")
         hanging(scene, site, files)
     with Origin() as node, kind(root, node.port) as site:
         with_mock_node(scene, site, node, root, files)
