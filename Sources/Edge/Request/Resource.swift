@@ -81,6 +81,7 @@ final class Resource: Sendable {
         } else {
             buffer.writeCaching(of: link, lifetime: expires.map { $0 - foundAt })
         }
+        if mayBeCompressed { buffer.write(field: "Vary: ", "Accept-Encoding") }
         buffer.writeSharing()
     }
 

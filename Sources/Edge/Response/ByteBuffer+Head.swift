@@ -47,11 +47,10 @@ extension ByteBuffer {
     mutating func writeFields(of request: FileRequest, isNamed: Bool, parts: RangeParts? = nil) {
         let (file, path) = (request.file, request.resource.path)
         writeContent(
-            ContentHeaders(of: request), type: parts?.mediaType,
+            ContentHeaders(of: request.resource), type: parts?.mediaType,
             disposition: isNamed ? path?.fields["Content-Disposition"] : "attachment")
         let isCompressed = request.compressed != nil
-        writeStaticString(
-            isCompressed ? "Content-Encoding: gzip\r\nVary: Accept-Encoding\r\n" : "Accept-Ranges: bytes\r\n")
+        writeStaticString(isCompressed ? "Content-Encoding: gzip\r\n" : "Accept-Ranges: bytes\r\n")
         if parts == nil, case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")
             write(decimal: part.lowerBound)

@@ -34,11 +34,11 @@ struct ContentHeaders: Sendable {
         disposition = (Self.isShown(type) ? "inline" : "attachment") + Self.parameters(of: name)
     }
 
-    init(of request: FileRequest) {
-        if let type = request.resource.path?.mediaType {
-            self.init(name: String(decoding: request.link.name, as: UTF8.self), mediaType: type)
+    init(of resource: Resource) {
+        if let type = resource.path?.mediaType {
+            self.init(name: String(decoding: resource.link.name, as: UTF8.self), mediaType: type)
         } else {
-            self.init(name: request.file.name, mediaType: request.file.mediaType, asked: request.link.name)
+            self.init(name: resource.file.name, mediaType: resource.file.mediaType, asked: resource.link.name)
         }
     }
 

@@ -33,7 +33,7 @@ extension Connection {
         var bytes = channel.allocator.buffer(capacity: 1024)
         bytes.beginHead(status, date: date.text(at: services.wallTime()))
         var parts = request.ranges.map {
-            RangeParts($0, of: request, type: ContentHeaders(of: request).mediaType)
+            RangeParts($0, of: request, type: ContentHeaders(of: request.resource).mediaType)
         }
         bytes.writeFields(of: request, isNamed: isNamed, parts: parts)
         bytes.writeBytes(mirrors)

@@ -40,6 +40,14 @@ extension HTTPRequestHead {
     }
 }
 
+extension Resource {
+    /// Whether some readers get it compressed.
+    var mayBeCompressed: Bool {
+        version != nil && CompressedFile.lengths.contains(file.length) && home == nil
+            && path?.fields["Content-Encoding"] == nil && ContentHeaders(of: self).isText
+    }
+}
+
 extension Connection {
     /// Sends a file, or else chooses another holder. A source's text is compressed, as its site would do.
     func sendToReader(_ request: FileRequest) {
@@ -58,9 +66,8 @@ extension Connection {
     }
 
     private func isCompressible(_ request: FileRequest) -> Bool {
-        request.resource.version != nil && CompressedFile.lengths.contains(request.file.length) && head.method == .get
-            && !head.has("range") && head.acceptsGzip && !head.isSyncing(request.link) && request.resource.home == nil
-            && request.resource.path?.fields["Content-Encoding"] == nil && ContentHeaders(of: request).isText
+        request.resource.mayBeCompressed && head.method == .get && !head.has("range") && head.acceptsGzip
+            && !head.isSyncing(request.link)
             // Nothing is fetched for a reader who will be refused.
             && limit(on: request) == nil
     }

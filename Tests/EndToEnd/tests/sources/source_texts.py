@@ -37,6 +37,8 @@ def compression(scene: Scene) -> None:
             expect("  resumed", scene.get(link, **GZIP, Range="bytes=9-", **{"If-Range": tag}).outcome(text), "right")
             expect("  a range", scene.get(link, **GZIP, Range="bytes=9-").outcome(text[9:]), "right")
             expect("  without gzip", scene.get(link).outcome(text), "right")
+            variants = again, scene.get(link, **GZIP), scene.get(link), scene.get(link, Range="bytes=9-")
+            expect("  caches keep the variants apart", [each.response.headers.get_all("Vary") for each in variants], [["Accept-Encoding"]] * 4)
             expect("  what does not shrink", scene.get(link.replace("a.json", "noise.txt"), **GZIP).outcome(noise), "right")
             scene.node.succeed("source", "remove", name)
 
