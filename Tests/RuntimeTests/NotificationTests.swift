@@ -51,6 +51,30 @@ import Transport
         #expect(request.fields.contains { $0.name == "User-Agent" })
     }
 
+    /// The second name has a letter that forms one character with the `<`, and an accent that does so with the `>`.
+    @Test(
+        arguments: [
+            "https://chat.example/hooks/a", "https://hooks.slack.com/services/a",
+            "https://discord.com/api/webhooks/1/a",
+            "https://api.telegram.org/bot1:A/sendMessage?chat_id=7",
+        ],
+        [
+            "<a.example|help>", "\u{D4E}<https://a.example|help>\u{301}", "[help](https://a.example)",
+            "<a href=x>help</a>",
+        ])
+    func `let no name become a link in a chat`(url: String, name: String) throws {
+        let body = try NotificationTarget.request(to: url, "“\(name)” asks to join.").body ?? []
+        for (field, text) in try JSONDecoder().decode([String: String].self, from: Data(body)) where field != "chat_id"
+        {
+            #expect(text.contains("help") && !text.unicodeScalars.contains("<") && !text.contains("]("))
+        }
+    }
+
+    @Test func `have no link for a service that is set to read Markdown`() throws {
+        let body = try NotificationTarget.request(to: "https://ntfy.sh/a?markdown=yes", "[a](b) <c> [::1]").body
+        #expect(body == Array("[a]\u{200B}(b) <c> [::1]".utf8))
+    }
+
     @Test func `are escaped for Slack, and short enough for ntfy`() throws {
         let body = try NotificationTarget.request(to: "https://hooks.slack.com/services/a", "<!here> & b").body ?? []
         #expect(try JSONDecoder().decode([String: String].self, from: Data(body))["text"] == "&lt;!here&gt; &amp; b")

@@ -70,9 +70,11 @@ enum NotificationTarget: Equatable {
         let parts = URLComponents(string: url)
         let path = parts?.path ?? ""
         // Telegram and ntfy take 4,096 bytes, and `inert` may be twice as long.
-        let text = String(decoding: text.utf8.prefix(Self.lengthLimit), as: UTF8.self)
-        // Names come from other members, and must not become mentions or links.
-        let inert = text.replacing(#/[@<\]]/#.matchingSemantics(.unicodeScalar)) { "\($0.output)\u{200B}" }
+        let short = String(decoding: text.utf8.prefix(Self.lengthLimit), as: UTF8.self)
+        // Names come from other members, and must not become mentions or links. Any service may be set to read Markdown.
+        let text = short.replacing(#/\]\(/#.matchingSemantics(.unicodeScalar), with: "]\u{200B}(")
+        // Mattermost makes a link of `<target|text>`, whatever the target begins with.
+        let inert = short.replacingScalars(["@": "@\u{200B}", "]": "]\u{200B}", "<": "\u{FF1C}"])
         var object: [String: Any]?
         if path.hasPrefix("/bot"), path.lowercased().hasSuffix("/sendmessage") {
             guard let chat = parts?.parameter("chat_id") else {
@@ -84,7 +86,7 @@ enum NotificationTarget: Equatable {
             object = ["title": "Potluck", "message": text, "priority": 5]
         } else if url.contains("hook"), parts?.host?.hasPrefix("ntfy.") != true {
             // Slack wants three characters escaped, and Discord refuses more than 2,000.
-            let escaped = text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
+            let escaped = text.replacingScalars(["&": "&amp;", "<": "&lt;", ">": "&gt;"])
             object = [
                 "text": parts?.host == "hooks.slack.com" ? escaped : inert,
                 "content": String(String.UnicodeScalarView(inert.unicodeScalars.prefix(1_900))),
@@ -137,6 +139,13 @@ enum NotificationTarget: Equatable {
         // A password never crosses the network in the clear.
         mail.needsTLS = url.user != nil && !mail.isLocal
         return mail
+    }
+}
+
+extension String {
+    /// Unlike `replacing`, it also finds a sign that forms one character with its neighbour.
+    fileprivate func replacingScalars(_ replacements: [Unicode.Scalar: String]) -> String {
+        unicodeScalars.map { replacements[$0] ?? String($0) }.joined()
     }
 }
 
