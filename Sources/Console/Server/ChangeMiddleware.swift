@@ -11,7 +11,12 @@ struct ChangeMiddleware: RouterMiddleware {
     ) async throws -> Response {
         let effect = request.method == .post ? AdminAPI.effects[request.uri.path] ?? .refused : .harmless
         if effect == .refused { try await node.admitChange() }
-        var response = try await OwnersChange.perform(if: effect != .harmless) { try await next(request, context) }
+        let mirrors = effect == .harmless ? [] : (try? node.mirrors.views().map(\.mirror)) ?? []
+        let (answer, remark) = try await CopiesAtMirrors.watching(mirrors) {
+            try await OwnersChange.perform(if: effect != .harmless) { try await next(request, context) }
+        }
+        var response = answer
+        if let name = HTTPField.Name(CopiesAtMirrors.field) { response.headers[name] = remark }
         if effect != .harmless, (try? node.recovery.isOverruled) == true,
             let name = HTTPField.Name(AdminAPI.warningField)
         {

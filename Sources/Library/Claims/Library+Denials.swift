@@ -1,4 +1,5 @@
 public import Catalogue
+import Operations
 public import Primitives
 
 // Denials for legal reasons. They hold for a content, under whatever ID it comes.
@@ -26,6 +27,7 @@ extension Library {
         try await saveDeniedContents()
         node.forgetSnapshot()
         try await store.raiseVersion()
+        if isDenied, let copies = CopiesAtMirrors.current { copies.note(ended: try await mirroredPaths(of: file)) }
     }
 
     /// Does nothing unless the file is denied.

@@ -13,6 +13,8 @@ struct Transaction {
     var markedFiles: Set<FileID> = []
     /// Nil unless the node is waiting for newer records.
     var heldWithdrawals: [HeldWithdrawal]?
+    /// Nil unless somebody is to be told of mirrors' copies.
+    var exposure: PathExposure?
 
     init(_ records: Records, in database: Database, at now: WallTime) {
         (self.records, self.database, self.now) = (records, database, now)
@@ -23,6 +25,7 @@ struct Transaction {
     func liveClaims(on file: FileID) throws -> [Claim] { try database.claims(on: file).filter { $0.isLive(at: now) } }
 
     mutating func save(_ claim: Claim) throws {
+        try exposure?.note(database.claim(on: claim.file, by: claim.owner, claim.kind, key: claim.key), becoming: claim)
         try database.write(claim)
         changedFiles.insert(claim.file)
     }
@@ -33,6 +36,8 @@ struct Transaction {
     }
 
     mutating func removeClaim(on file: FileID, by owner: Claim.Owner, _ kind: Claim.Kind, key: String) throws {
+        // A source's claim also goes when its file is only to be read again.
+        if kind != .source { try exposure?.note(database.claim(on: file, by: owner, kind, key: key), becoming: nil) }
         if try database.removeClaim(on: file, by: owner, kind, key: key) { changedFiles.insert(file) }
     }
 

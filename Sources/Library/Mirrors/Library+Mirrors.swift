@@ -54,14 +54,7 @@ extension Library {
     public func mirroredPaths(of file: FileID) async throws -> [String] {
         let now = now()
         return try await database.perform { try $0.claims(on: file) }.compactMap { claim -> String? in
-            guard claim.isLive(at: now), !claim.isUnreleased, claim.terms.list == nil, let owner = claim.owner.name
-            else { return nil }
-            return switch claim.kind {
-            case .link: nil
-            case .publication: owner + "/" + claim.name
-            case .path: owner + "/" + claim.key
-            case .source: owner + "/" + TreePath.composed(SourcePaths.segments(of: claim.key))
-            }
+            claim.isLive(at: now) && !claim.isUnreleased && claim.terms.list == nil ? claim.pathAtMirrors : nil
         }.filter(isMirrored).sorted()
     }
 

@@ -1,4 +1,5 @@
 import Claims
+import Operations
 import Primitives
 public import Storage
 import Synchronization
@@ -83,6 +84,7 @@ final class RecordStore: Sendable {
     {
         var transaction = Transaction(current, in: database, at: now())
         transaction.heldWithdrawals = isHeld ? [] : nil
+        transaction.exposure = CopiesAtMirrors.current == nil ? nil : PathExposure()
         let done = marks.withLock { $0.done }
         let (value, entries) = try database.atomically {
             let value = try body(&transaction)
@@ -97,6 +99,7 @@ final class RecordStore: Sendable {
                 }
             )
         }
+        CopiesAtMirrors.current?.note(ended: transaction.exposure?.narrowedPaths(at: transaction.now) ?? [])
         let files = transaction.files
         marks.withLock { marks in
             marks.changeCount += 1

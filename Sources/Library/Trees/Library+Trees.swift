@@ -133,6 +133,8 @@ extension Library {
                 at: now)
             try change.claim(new, of: name, like: sent)
             change.records.trees[name]?.changes += 1
+            // Their claims stay for as long as their files are kept.
+            if tree.deletes { CopiesAtMirrors.current?.note(ended: unlisted.map { "\(name)/\($0.path)" }) }
         }
         if account.limits.disk != nil || summary.records <= Self.measuredFactor * (1 + new.count + view.deleted) {
             try change.measureTree(of: name)

@@ -90,7 +90,7 @@ extension NodeOperations {
         let ended = try await publishing.withdraw(view.id, as: question)
         let remaining = question.endsEverything ? [] : try await publishing.claims(on: view.id)
         if !remaining.isEmpty { view = WithdrawnView(id: view.id, name: view.name, holders: 0, remaining: remaining) }
-        view.mirrorRemark = plainMirrors?.views().remark(onWithdrawing: ended.map(\.name))
+        view.mirrorRemark = plainMirrors?.views().map(\.mirror).remark(onWithdrawing: ended.map(\.name))
         view.ended = ended.isEmpty ? nil : ended
         view.isHeld = publishing.holdsWithdrawals ? true : nil
         return view

@@ -143,18 +143,6 @@ public struct MirrorView: Codable, Equatable, Sendable {
     }
 }
 
-extension [MirrorView] {
-    /// What to say when these paths or folders are withdrawn; nil if no mirror may have them.
-    public func remark(onWithdrawing paths: [String]) -> String? {
-        let urls = map(\.mirror).filter { mirror in
-            paths.contains { mirror.covers($0) || $0.hasSuffix("/") && mirror.folder.hasPrefix($0) }
-        }.map(\.url)
-        return urls.isEmpty
-            ? nil
-            : "A copy at a mirror is beyond this node's reach; delete it at \(HumanReadable.list(urls, of: urls.count)) too."
-    }
-}
-
 /// A supporter's or a mirror's copy of one file.
 public struct OutsideCopyView: Codable, Equatable, Sendable {
     public enum Kind: String, Codable, Sendable { case supporter, mirror }

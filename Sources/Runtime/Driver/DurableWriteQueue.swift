@@ -68,8 +68,10 @@ final class DurableWriteQueue: Sendable {
 
     /// Runs `work` with the database on this object's queue. The calling task waits without blocking a thread.
     func perform<Value: Sendable>(_ work: @escaping @Sendable (Database) throws -> Value) async throws -> Value {
-        try await queue.perform { [database, isByOwner = OwnersChange.isUnderWay] in
-            try OwnersChange.$isUnderWay.withValue(isByOwner) { try work(database) }
+        try await queue.perform { [database, isByOwner = OwnersChange.isUnderWay, copies = CopiesAtMirrors.current] in
+            try OwnersChange.$isUnderWay.withValue(isByOwner) {
+                try CopiesAtMirrors.$current.withValue(copies) { try work(database) }
+            }
         }
     }
 

@@ -48,6 +48,7 @@ final class SourceService: SourceHost, Service {
 
     func save(_ request: SourceRequest) async throws {
         try await settings.edit { data throws(SettingsError) in try SettingsFile.save(request, in: data) }
+        if request.source == nil { CopiesAtMirrors.current?.note(ended: [request.name + "/"]) }
         routing.set(hasSources: !settings.current.sources.isEmpty)
     }
 

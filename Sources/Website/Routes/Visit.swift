@@ -3,7 +3,7 @@ import Edge
 import Foundation
 import Library
 import Operations
-import Transport
+import Synchronization
 
 /// A request that may use its route. The handlers of the routes are its methods.
 struct Visit {
@@ -57,6 +57,9 @@ struct Visit {
         if user != nil {
             page.navigation = navigation
             page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
+            if let remark = site.mirrorRemarks.withLock({ $0.removeValue(forKey: account.name) }) {
+                page.notice = "\(markup: page.notice) \(remark)"
+            }
             if site.library.gate.isOverruled {
                 let warning =
                     "The records of another copy of this node are in service. Until its owner decides, changes may not last or reach readers."

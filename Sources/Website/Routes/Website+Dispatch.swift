@@ -4,6 +4,7 @@ import Library
 import Operations
 import Primitives
 import Routing
+import Synchronization
 
 // Finds the route of a request, and checks who may use it. No handler is reached in another way.
 extension Website {
@@ -47,9 +48,11 @@ extension Website {
                 ? try limits.admitForm(of: visit.account.name) : nil
             defer { endForm?() }
             try await readBody(of: &visit, as: route)
-            response = try await OwnersChange.perform(if: route.method != "GET") {
-                try await respond(to: visit, at: route)
+            let isChange = route.method != "GET"
+            let (answer, remark) = try await CopiesAtMirrors.watching(isChange ? library.mirrors : []) {
+                try await OwnersChange.perform(if: isChange) { try await respond(to: visit, at: route) }
             }
+            response = remark.map { tell(visit.user, ofMirrors: $0, after: answer) } ?? answer
         }
 
         if route.path.hasSuffix(":secret") || request.file?.id.isPrivate == true {
@@ -100,6 +103,18 @@ extension Website {
         } catch let error as AdminError where visit.user != nil && visit.request.head.acceptsHTML {
             return visit.respond(HTTPStatus(error.kind), Page(failure: error.sentence))
         }
+    }
+
+    /// A person reads the remark on the next page, and a program gets it with the response.
+    private func tell(_ user: Visit.User?, ofMirrors remark: String, after answer: WebResponse) -> WebResponse {
+        if let user, user.session != nil { mirrorRemarks.withLock { $0[user.account.name] = remark } }
+        var response =
+            answer.status == .noContent
+            ? WebResponse(
+                .ok, contentType: "text/plain; charset=utf-8", body: Array("\(remark)\n".utf8), fields: answer.fields)
+            : answer
+        response.fields.append((CopiesAtMirrors.field, remark))
+        return response
     }
 
     // MARK: Who asks

@@ -11,6 +11,8 @@ struct DaemonClient: Sendable {
     private let dataDirectory: String
     /// The `--data` option that is added to suggested commands, from `DataOption.option()`.
     let option: String
+    /// False for a command that has the remark on mirrors' copies in its own output.
+    var tellsOfMirrors = true
     private let socket: String
     private let httpClient: HTTPClient
     /// How long a command waits for a node that is starting, or starting again.
@@ -196,6 +198,7 @@ struct DaemonClient: Sendable {
         {
             Terminal.remark(DataOption.adding(option, to: warning.value))
         }
+        if tellsOfMirrors { answer.tellOfMirrors() }
         guard let value = try? JSONDecoder().decode(Answer<Value>.self, from: data).value else {
             throw CommandError(
                 "The answer of the node in \(dataDirectory) cannot be read; restart it with this version of Potluck, "
@@ -280,5 +283,12 @@ extension DaemonClient: TreeReceiver {
         var request = request("POST", path, parameters)
         (request.body, request.timeLimit) = (body, nil)
         return try await value(of: send(request))
+    }
+}
+
+extension HTTPClientResponse {
+    /// Prints the node's remark on the copies that mirrors keep, if it has made one.
+    func tellOfMirrors() {
+        if let remark = head.fields.value(of: CopiesAtMirrors.field.lowercased()) { Terminal.remark(remark.printable) }
     }
 }

@@ -98,6 +98,7 @@ struct RemoteNode: TreeReceiver {
         guard answer.status == 200, let value = try? JSONDecoder().decode(Value.self, from: Data(answer.body)) else {
             throw refusal(in: answer)
         }
+        answer.tellOfMirrors()
         return value
     }
 

@@ -42,7 +42,8 @@ struct UnpostCommand: AsyncParsableCommand {
         + "still shows what you have withdrawn. Files that you have posted since the backup, also corrections, come back then."
 
     func run() async throws {
-        let daemon = try commonOptions.data.daemon()
+        var daemon = try commonOptions.data.daemon()
+        daemon.tellsOfMirrors = false
         if try await removeFolder(at: daemon) { return }
         var words: [String] = []
         for word in files.words { words.append(try await Self.resolve(word, at: daemon)) }
@@ -132,7 +133,9 @@ struct UnpostCommand: AsyncParsableCommand {
         }
         // An older node has no mirrors.
         let mirrors: [MirrorView]? = try? await daemon.ask(AdminAPI.Path.mirrors)
-        if !commonOptions.json, let remark = mirrors?.remark(onWithdrawing: ["\(folder)"]) { Terminal.print(remark) }
+        if !commonOptions.json, let remark = mirrors?.map(\.mirror).remark(onWithdrawing: ["\(folder)"]) {
+            Terminal.print(remark)
+        }
         if view.isHeld == true { Terminal.remark(Self.heldRemark) }
         return true
     }

@@ -14,7 +14,7 @@ from harness.mirrors import PARKED, Mirror
 from harness.network import free_ports, until
 from harness.scenes import Tier, named, separate
 from harness.source_scene import Reading, write
-from harness.visitors import account
+from harness.visitors import Visitor, account
 from tests.networks import TIMEOUT, Scene, setup
 from tests.recovery import erase, restore, start, wait_until_saved
 from tests.supporters import READERS, download
@@ -118,6 +118,40 @@ def counting(scene: Scene) -> None:
     scene.expect("  the link", download(link).status, 410)
     project.owner.submit("/-/network", action="remove-mirror", what=mirror.url)
     scene.expect("mirrors after its removal", project.states(), [])
+
+
+def withdrawing(scene: Scene) -> None:
+    """Whoever withdraws or hides a file is told of a mirror's copy, once."""
+    project = Project(scene, "old.zip")
+    node, owner, mirror = project.node, project.owner, project.server()
+    project.add(mirror)
+    node.succeed("mirror", "add", mirror.url + "anna/", "--for", "anna")
+    pages = [owner.publish(f"{number}.zip", os.urandom(1000))["page"] for number in range(3)]
+    remark = f"delete it at {mirror.url}"
+
+    def is_told(_: object) -> bool:
+        return remark in owner.page("/").text
+
+    scene.expect("an upload, a new title", [is_told(pages), is_told(owner.submit_files(pages[0], title="New"))], [False, False])
+    scene.expect("a correction", is_told(owner.submit_files(pages[0], [("0.zip", os.urandom(1000))], "file")), False)
+    for page, audience in zip(pages, ("private", "draft"), strict=False):
+        scene.expect(f"the audience “{audience}”", is_told(owner.submit_files(page, audience=audience)), True)
+    scene.expect("  public again", is_told(owner.submit_files(pages[1], audience="everybody")), False)
+    scene.expect("a withdrawal; the next page", [is_told(owner.submit(pages[2] + "/withdraw")), is_told(None)], [True, False])
+    node.succeed("post", "--as", "anna/files/a.zip", str(project.root / "old.zip"))
+    scene.expect("a deleted folder", is_told(owner.submit("/-/trees/delete", path="files")), True)
+
+    job = Visitor(node, {"Authorization": "Bearer " + node.succeed("account", "token", "project")})
+    replies = [job.request(method, "/project/1/a.zip", body) for method, body in (("PUT", b"a"), ("PUT", b"b"), ("DELETE", None))]
+    scene.expect("a token sends, replaces and deletes", [(reply.status, remark in reply.text) for reply in replies], [(201, False), (201, False), (200, True)])
+    (project.root / "old.zip").unlink()
+    node.succeed("source", "add", "site", str(project.root))
+    node.succeed("mirror", "add", mirror.url + "site/", "--for", "site")
+    denial = "deny", "--legal", node.ask("show", "project/app.zip")["file"]["id"]
+    for words in ("post", "--delete", "--as", "project/", str(project.root)), ("unpost", "anna/1.zip"), denial, ("source", "remove", "site"):
+        outcome = node.command(*words)
+        scene.expect(f"`{words[0]}` says it", (outcome.stdout + outcome.stderr).count(remark), 1)
+    scene.expect("a removed account", is_told(owner.submit("/-/accounts", action="remove", name="project")), True)
 
 
 def staying_here(scene: Scene) -> None:
@@ -261,6 +295,6 @@ def many_files(scene: Scene) -> None:
 
 
 SCENES = [
-    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts, restored_amounts, resuming, billed), "nginx"),
+    *separate(setup, named(failing, counting, withdrawing, staying_here, odd_servers, amounts, restored_amounts, resuming, billed), "nginx"),
     *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
 ]
