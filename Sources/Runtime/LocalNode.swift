@@ -128,6 +128,7 @@ public enum LocalNode {
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
         try directory.checkFileSystem()
+        directory.protectConfiguration()
         var next = try await NodeRunner(settings, in: directory, joining: goal, replacement).run(signals)
         while let settings = next, !replacement.isWanted, signals.startAgain() {
             next = try await NodeRunner(settings, in: directory, joining: nil, replacement).run(signals)

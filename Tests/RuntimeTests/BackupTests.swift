@@ -37,9 +37,9 @@ import Testing
         #expect(node.id == id && node.used == .gigabytes(1))
         #expect(FileManager.default.contentsEqual(atPath: path("old/node.yaml"), andPath: path("new/node.yaml")))
         #expect(FileManager.default.contentsEqual(atPath: path("old/identity.key"), andPath: path("new/identity.key")))
-        for name in ["identity.key", "potluck.sqlite"] {
+        for (name, wanted) in ["identity.key": 0o600, "potluck.sqlite": 0o600, "node.yaml": 0o640] {
             let mode = try FileManager.default.attributesOfItem(atPath: path("new/\(name)"))[.posixPermissions]
-            #expect(mode as? Int == 0o600)
+            #expect(mode as? Int == wanted)
         }
         let names = try FileManager.default.contentsOfDirectory(atPath: path("old"))
         #expect(!names.contains { $0.hasPrefix("backup") })

@@ -169,7 +169,7 @@ private typealias Database = Storage.Database
         try directory.create(configuration: "name: attic\n")
         try directory.create(configuration: "name: another\n")
         #expect(try content(of: directory.configurationPath) == Array("name: attic\n".utf8))
-        #expect(mode(of: directory.configurationPath) == 0o644)
+        #expect(mode(of: directory.configurationPath) == 0o640)
         withExtendedLifetime(lock) {}
     }
 }

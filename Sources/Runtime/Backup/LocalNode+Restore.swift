@@ -201,7 +201,7 @@ extension LocalNode {
         for name in entries + ["potluck.sqlite-account"] where name != "identity.key" {
             try move("\(draft)/\(name)", to: "\(data)/\(name)")
         }
-        chmod(data + "/node.yaml", 0o644)
+        chmod(data + "/node.yaml", DataDirectory.configurationMode)
         sync()
         try move(draft + "/identity.key", to: data + "/identity.key")
         sync()

@@ -1,4 +1,5 @@
 import Foundation
+import Storage
 
 extension Settings {
     /// Writes settings from the command line into the `node.yaml` of a data directory. Comments, order and other
@@ -18,18 +19,16 @@ extension Settings {
 }
 
 extension SettingsFile {
-    /// Replaces the file as a whole, so that a full disk cannot leave half of it, and keeps its permissions. If its path
-    /// is a symbolic link, the file that the link leads to is replaced.
+    /// Replaces the file as a whole, so that a full disk cannot leave half of it, and keeps it from other users. If its
+    /// path is a symbolic link, the file that the link leads to is replaced.
     /// - Returns: false, without a change, if the file no longer has the text `old`, because somebody has edited it.
     static func replace(_ old: String, in data: String, with new: String) throws(SettingsError) -> Bool {
         let path = URL(filePath: data + "/" + name).resolvingSymlinksInPath().path(percentEncoded: false)
-        let mode = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] ?? 0o644
         let draft = "\(path).\(getpid())"
         defer { unlink(draft) }
         do {
             // The wait for the disk comes before the comparison, so that hardly any time is left for an edit after it.
-            try Data(new.utf8).write(to: URL(filePath: draft), options: .atomic)
-            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: draft)
+            try DataDirectory(named: data).write(configuration: new, asDraft: draft)
             guard text(atPath: path) == old else { return false }
             guard rename(draft, path) == 0 else { throw POSIXError(.EIO) }
             return true

@@ -4,6 +4,7 @@ import Logging
 import Operations
 import Overlay
 import Primitives
+import Storage
 import Synchronization
 import Transport
 
@@ -59,6 +60,7 @@ final class LiveSettings: LimitOperations {
 
     /// Reads `node.yaml` again, and applies the settings that can change while the node runs.
     func reload() async {
+        DataDirectory(named: data).protectConfiguration()
         guard let old = turn.withLock({ _ in readAgain() }) else { return }
         for note in await enforce(since: old) { logger.warning("\(note)") }
     }

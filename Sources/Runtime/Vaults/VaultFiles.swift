@@ -67,7 +67,7 @@ struct VaultFiles {
                 // If this fails, `status` still points to the newer settings.
                 if !replacesSettings, isUnchanged { try? lowerLimits(to: String(decoding: bytes, as: UTF8.self)) }
             }
-            try Self.write(bytes, to: path, mode: name == Self.settingsName ? 0o644 : 0o600)
+            try Self.write(bytes, to: path, mode: name == Self.settingsName ? DataDirectory.configurationMode : 0o600)
             return .next
         }
     }
@@ -92,14 +92,16 @@ struct VaultFiles {
 
     static func isInside(_ name: String) -> Bool { name.isPrintable && !TreePath.segments(of: name).contains("..") }
 
-    static func write(_ bytes: [UInt8], to path: String, mode: Int = 0o600) throws {
+    static func write(_ bytes: [UInt8], to path: String, mode: mode_t = 0o600) throws {
         let (files, draft) = (FileManager.default, path + ".new")
         try files.createDirectory(
             at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true,
             attributes: [.posixPermissions: 0o700])
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode_t(mode))
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw StorageError(code: errno, path: draft) }
         let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        // The service's umask would keep the group out.
+        fchmod(descriptor, mode)
         try file.write(contentsOf: bytes)
         try file.synchronize()
         guard rename(draft, path) == 0 else { throw StorageError(code: errno, path: path) }

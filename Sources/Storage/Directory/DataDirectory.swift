@@ -4,7 +4,7 @@ import Glibc
 /// `indexes.sqlite`, `files/`, `certificates/`, `uploads/`.
 ///
 /// Other users can access the directory, since commands and the daemon can run as different users. Only the owner can
-/// read the secrets in the directory.
+/// read the secrets in the directory, and its group those in `node.yaml`.
 public struct DataDirectory: Hashable, Sendable {
     /// The directory's path, without a trailing slash.
     public let path: String
@@ -48,12 +48,6 @@ public struct DataDirectory: Hashable, Sendable {
             if !isDirectory(made) { try makeDirectory(made, mode: 0o755) }
         }
         try self.init(existing: path)
-    }
-
-    /// Writes `node.yaml` if there is none. The file appears only when it is complete, and never replaces an existing
-    /// one.
-    public func create(configuration text: String) throws(StorageError) {
-        try makeFile(configurationPath, Array(text.utf8), mode: 0o644)
     }
 
     /// Locks the directory for this process. The lock ends when the `DirectoryLock` is released, or when the process
