@@ -39,8 +39,8 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
         case .timedOut, .stalled: self.init("is too slow, or does not answer; check its server", .unreachable)
         case .connectionLost, .requestUnread, .truncated:
             self.init("cannot be reached: \(error); check its server", .passing)
-        case .badRequest, .unresolved, .unreachable, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted,
-            .unreadable, .sourceTooShort, .cancelled, .busy, .stopped, .other:
+        case .badRequest, .unresolved, .unreachable, .confined, .answerTooLarge, .tooManyRedirects, .notHTTP,
+            .untrusted, .unreadable, .sourceTooShort, .cancelled, .busy, .stopped, .other:
             self.init("cannot be reached: \(error); check its server and “endpoint”", .unreachable)
         }
     }

@@ -66,6 +66,11 @@ static inline CURLcode curl_set_prerequest_callback(CURL *handle, curl_prereq_ca
     return curl_easy_setopt(handle, CURLOPT_PREREQFUNCTION, value);
 }
 
+/// Sets the callback that is called before a host's name is looked up.
+static inline CURLcode curl_set_lookup_callback(CURL *handle, curl_resolver_start_callback value) {
+    return curl_easy_setopt(handle, CURLOPT_RESOLVER_START_FUNCTION, value);
+}
+
 /// Writes the IP address in network order and returns its length in bytes: 4, 16, or 0 for another family.
 static inline int curl_address_bytes(const struct curl_sockaddr *address, unsigned char *bytes) {
     if (address->family == AF_INET) {

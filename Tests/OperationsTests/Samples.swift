@@ -185,7 +185,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return [Sample.invite]
     }
 
-    func join(_ peer: String) async throws -> JoinResult {
+    func join(_ peer: String, isFromWebsite: Bool) async throws -> JoinResult {
         guard peer == "192.0.2.9:8080" else {
             throw AdminError(.conflict, "This node belongs to a network already; leave it first.")
         }

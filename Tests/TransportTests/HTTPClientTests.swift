@@ -304,6 +304,21 @@ import Testing
         #expect(try await httpClient.send(HTTPClientRequest("GET", server.url + "/")).body == Array("direct".utf8))
     }
 
+    @Test func `a confinement holds after a redirect, and on a connection that is open already`() async throws {
+        let inner = TinyServer { _ in .bytes(ok("inside")) }
+        let redirect = ok("", "302 Found", "Location: \(inner.url)/\r\n")
+        let outer = TinyServer { _ in .bytes(redirect) }
+        defer { for server in [inner, outer] { server.close() } }
+        var request = HTTPClientRequest("GET", outer.url + "/")
+        request.redirects = 1
+        var confined = request
+        confined.confinement = { [port = Int(outer.port)] in Int($0.port) == port }
+        #expect(await failure(confined) == .confined)
+        #expect(try await httpClient.send(request).body == Array("inside".utf8))
+        #expect(await failure(confined) == .confined)
+        #expect(outer.requests.count == 3 && inner.requests.count == 1)
+    }
+
     @Test func `addresses of one's own network are refused by whatever name`() async throws {
         let server = TinyServer { _ in .bytes(ok("mine")) }
         defer { server.close() }

@@ -71,7 +71,9 @@ struct AdminRoutes: Sendable {
         get(AdminAPI.Path.invites) { try await node.members.invites() }
         accept(AdminAPI.Path.invites) { try await node.invite($0) }
         accept(AdminAPI.Path.revocations) { try await node.members.revoke(($0 as RevocationRequest).invites) }
-        accept(AdminAPI.Path.network) { try await node.members.join(($0 as JoinNetworkRequest).peer) }
+        accept(AdminAPI.Path.network) {
+            try await node.members.join(($0 as JoinNetworkRequest).peer, isFromWebsite: false)
+        }
         get(AdminAPI.Path.requests) { try node.applications.received() }
         accept(AdminAPI.Path.requests) { try await node.applications.change($0) }
         accept(AdminAPI.Path.ownRequest) { try await node.applications.apply($0) }

@@ -12,7 +12,7 @@ public protocol MemberOperations: Sendable {
     /// exactly one invite. Returns the invites as they were before.
     func revoke(_ words: [String]) async throws -> [InviteUsageView]
     /// Joins the network of a peer, named by address, URL or invite.
-    func join(_ peer: String) async throws -> JoinResult
+    func join(_ peer: String, isFromWebsite: Bool) async throws -> JoinResult
     /// Signs a statement about the network, and passes it on to the other members. Returns once it is on disk.
     func publish(_ draft: NetworkStatement) async throws
     /// Hands over copies to other members for at most the given time, then leaves the network and stops the node.

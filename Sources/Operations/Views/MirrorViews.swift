@@ -14,6 +14,8 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
     public var isReserve: Bool?
     /// True if its trial has shown that it refuses links from other sites.
     public var refusesReferrers: Bool?
+    /// True if it was added on the website, whose addresses lead into no private network.
+    public var isFromWebsite: Bool?
 
     /// The most mirrors of a node.
     public static let limit = 32

@@ -268,11 +268,11 @@ public struct SettingDeclarations: Sendable {
         .optionalText(
             {
                 SettingValueParser.readerText($0).flatMap {
-                    (try? NotificationTarget(publicAddress: $0)) == nil ? nil : $0
+                    (try? NotificationTarget(address: $0)) == nil ? nil : $0
                 }
             },
             or:
-                "is not the public address of a webhook or a mail server; use the setting “notify” on the server instead"
+                "is not the address of a webhook or a mail server; use the setting “notify” on the server instead"
         ),
         change: .byCommand(
             .notifications, "Notifications", "The node can tell you of each new problem, and of its end."
@@ -280,7 +280,7 @@ public struct SettingDeclarations: Sendable {
             $0.notifyAddress.flatMap { try? NotificationTarget($0).withoutSecrets } ?? ""
         },
         "Takes the place of 'notify' if that is not set. The website can change it, so it runs no command, and reaches no "
-            + "private address. Default: none.")
+            + "private address, and of this machine only the ports 80 and 443. Default: none.")
 
     public let disk: Setting<ByteCount?> = Setting(
         "disk", example: "20GB",

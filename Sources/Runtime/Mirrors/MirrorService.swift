@@ -15,6 +15,7 @@ import Transport
 struct MirrorService: Service {
     let desk: MirrorDesk
     let client: PeerClient
+    let card: OwnContactCard
     let allowance: LockedAllowance
     let auditor: Auditor
     let locator: AddressLocator
@@ -59,7 +60,8 @@ struct MirrorService: Service {
 
     /// - Parameter isProbe: these are a part of redirects, and so go on when nothing is left for copies.
     func client(of mirror: MirrorSettings, isProbe: Bool, fields: [HeaderField]? = nil) -> MirrorClient {
-        MirrorClient(of: mirror, fields: fields, now: { SystemClock.wallTime }) {
+        let client = mirror.isFromWebsite == true ? client.confined(at: card) : client
+        return MirrorClient(of: mirror, fields: fields, now: { SystemClock.wallTime }) {
             request, accepting, sink throws(HTTPClientError) in
             let isSpent = isProbe && allowance.usage.remaining(for: .serving) < .mebibytes(2)
             return try await client.download(
@@ -100,7 +102,7 @@ struct MirrorService: Service {
         case .wholeAudit:
             var audit = WholeAudit(of: copy.file, copy.length, at: mirror.url(of: copy.path), followsRedirects: true)
             audit.isOpenRange = seen.hasRanges && .random()
-            let outcome = await auditor.whole.perform(audit) {
+            let outcome = await auditor.whole.perform(audit, isFromWebsite: mirror.isFromWebsite == true) {
                 guard roster.change(id, { $0.mirror?.amount.take(copy.length) == true }) == true else { return false }
                 return await roster.secureAmount(of: id)
             }

@@ -11,6 +11,7 @@ struct NotificationSender: NotificationOperations {
 
     let settings: SendingLimits
     let client: PeerClient
+    let card: OwnContactCard
 
     var target: String? { settings.current.notify ?? settings.current.notifyAddress }
 
@@ -38,10 +39,13 @@ struct NotificationSender: NotificationOperations {
     func send(_ sentence: String, to target: String, problem: String, state: String) async throws {
         let subject = "Potluck on \(settings.current.name)"
         let (text, isTrusted) = ("\(subject): \(sentence)", target == settings.current.notify)
-        switch try isTrusted ? NotificationTarget(target) : NotificationTarget(publicAddress: target) {
+        // `mailto:` cannot choose its server.
+        let isConfined = !isTrusted && !target.lowercased().hasPrefix("mailto:")
+        let client = isConfined ? client.confined(at: card, isPublicOnly: true) : client
+        switch try isTrusted ? NotificationTarget(target) : NotificationTarget(address: target) {
         case .webhook(let url):
             var request = try NotificationTarget.request(to: url, text)
-            (request.timeLimit, request.refusesPrivate) = (.seconds(Self.timeLimitSeconds), !isTrusted)
+            request.timeLimit = .seconds(Self.timeLimitSeconds)
             let answer = try await client.sendToOwner(request)
             guard answer.status / 100 != 2 else { return }
             // Services explain a refusal in a short text, and web servers in a page.

@@ -40,20 +40,10 @@ enum NotificationTarget: Equatable {
         }
     }
 
-    /// For a text from the website. `mailto:` is allowed, since it cannot choose its server.
-    init(publicAddress text: String) throws(NotificationFailure) {
+    /// For a text from the website, which must not be a command.
+    init(address text: String) throws(NotificationFailure) {
         try self.init(text)
-        let host = URLComponents(string: text)?.host?.filter { !"[]".contains($0) }
-        guard host?.lowercased() != "localhost", host.flatMap({ IPAddress($0) })?.isPrivate != true else {
-            throw NotificationFailure(description: "only the setting “notify” on the server may have a private address")
-        }
-        switch self {
-        case .command: throw NotificationFailure(description: "it does not begin with https://")
-        case .webhook: break
-        case .mail(var mail):
-            mail.refusesPrivate = !text.lowercased().hasPrefix("mailto:")
-            self = .mail(mail)
-        }
+        if case .command = self { throw NotificationFailure(description: "it does not begin with https://") }
     }
 
     /// The path of a webhook is its password.

@@ -9,7 +9,7 @@ import Transport
 /// Moves this node into another network.
 struct Joiner: Sendable {
     let inbox: Inbox
-    let client: PeerClient
+    var client: PeerClient
     let statementVerifier: StatementVerifier
     let datagrams: DatagramTransport
     let currentNetwork: CurrentNetwork

@@ -91,7 +91,11 @@ struct MemberAdmission: MemberOperations {
         try database.setting(decoding: .invitePurposes) ?? [:]
     }
 
-    func join(_ peer: String) async throws -> JoinResult { try await joiner.join(peer) }
+    func join(_ peer: String, isFromWebsite: Bool) async throws -> JoinResult {
+        var joiner = joiner
+        if isFromWebsite { joiner.client = joiner.client.confined(at: joiner.card) }
+        return try await joiner.join(peer)
+    }
 
     func leave(within limit: Duration) async throws -> HandoverProgress { try await leaver.leave(within: limit) }
 

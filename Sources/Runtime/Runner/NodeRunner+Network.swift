@@ -132,7 +132,7 @@ extension NodeRunner {
                 change: NetworkChange(desk: peerRequests.moves, joiner: joiner, settings: liveSettings, logger: logger)),
             mirrors: MirrorCommands(
                 service: MirrorService(
-                    desk: mirrors, client: client, allowance: allowance, auditor: auditor(client, buckets),
+                    desk: mirrors, client: client, card: card, allowance: allowance, auditor: auditor(client, buckets),
                     locator: locator),
                 library: library, routing: routing, isPrivate: settings.isPrivate),
             support: SupportService(
@@ -150,7 +150,7 @@ extension NodeRunner {
         Auditor(
             inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: buckets,
             currentNetwork: currentNetwork, own: identity.nodeID,
-            whole: WholeAudits(inbox: inbox, client: client, allowance: allowance))
+            whole: WholeAudits(inbox: inbox, client: client, card: card, allowance: allowance))
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {

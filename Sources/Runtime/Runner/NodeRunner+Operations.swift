@@ -14,7 +14,8 @@ extension NodeRunner {
         try NodeOperations(
             status: status(network), publishing: library, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
-            lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
+            lifecycle: lifecycle(network),
+            notifications: NotificationSender(settings: limits, client: network.client, card: card),
             recovery: network.recovery,
             applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant),
             moves: MoveCommands(follower: network.follower), support: network.support.offers, reach: network.reach,
@@ -30,10 +31,11 @@ extension NodeRunner {
         let sources = SourceService(
             library, publisher: publisher, routing: routing, settings: network.liveSettings, every: interval)
         let website = WebsiteService(
-            website: website, folder: folder, inbox: inbox, client: network.client, supported: supportedPublishers,
+            website: website, folder: folder, inbox: inbox, client: network.client, card: card,
+            supported: supportedPublishers,
             interval: interval)
         let notifier = Notifier(
-            status: operations.status, sender: NotificationSender(settings: limits, client: network.client),
+            status: operations.status, sender: NotificationSender(settings: limits, client: network.client, card: card),
             writeQueue: writeQueue, alerts: alerts,
             interval: settings.pulse.map { min($0, Notifier.usualInterval) } ?? Notifier.usualInterval)
         return [sources, website, notifier] + (metrics.map { [$0] } ?? [])

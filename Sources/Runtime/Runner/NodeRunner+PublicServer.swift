@@ -94,7 +94,7 @@ extension NodeRunner {
         services.applications = peerRequests.applications
         services.support = support
         services.mirrors = mirrors
-        services.wholeAudits = WholeAudits(inbox: inbox, client: client, allowance: allowance)
+        services.wholeAudits = WholeAudits(inbox: inbox, client: client, card: card, allowance: allowance)
         services.moves = peerRequests.moves
         services.torrents = TorrentService(
             isOn: settings.torrents,

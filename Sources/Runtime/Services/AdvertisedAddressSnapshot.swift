@@ -46,7 +46,7 @@ struct AdvertisedAddressSnapshot: Sendable {
 extension IPAddress {
     /// Whether other machines could connect to this address: it is not unspecified, loopback, link-local, multicast or
     /// reserved.
-    fileprivate var isOfUse: Bool {
+    var isOfUse: Bool {
         guard !isLoopback, !isLinkLocal else { return false }
         return switch self {
         case .v4(let word): word >> 24 != 0 && word >> 29 != 7

@@ -35,9 +35,9 @@ struct LocalProxyCheck: Sendable {
         } catch {
             switch error {
             case .cancelled, .busy, .stopped, .unaffordable: return nil
-            case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread,
-                .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .declined, .unreadable,
-                .sourceTooShort, .other:
+            case .badRequest, .unresolved, .unreachable, .confined, .timedOut, .stalled, .connectionLost,
+                .requestUnread, .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .declined,
+                .unreadable, .sourceTooShort, .other:
                 return .nobody
             }
         }

@@ -18,7 +18,8 @@ struct WebsiteService: Service {
     let website: Website
     let folder: PieceFolder
     let inbox: Inbox
-    let client: PeerClient
+    var client: PeerClient
+    let card: OwnContactCard
     let supported: SupportedPublishers
     let interval: Duration
 
@@ -41,6 +42,12 @@ struct WebsiteService: Service {
 }
 
 extension WebsiteService: OldHostAccess {
+    var confined: any OldHostAccess {
+        var access = self
+        access.client = client.confined(at: card)
+        return access
+    }
+
     func download(
         _ request: HTTPClientRequest, accepting: @escaping @Sendable (AnswerHead) -> Bool, into sink: @escaping ByteSink
     )

@@ -19,18 +19,22 @@ final class WholeAudits: WholeAuditBackend {
 
     private let inbox: Inbox
     private let client: PeerClient
+    private let confined: PeerClient
     private let allowance: LockedAllowance
     private let worker = Worker()
     private let budget = SideBudget(percent: 1)
     private let state = Mutex((jobs: [NodeID: Job](), starts: TokenBucket()))
 
-    init(inbox: Inbox, client: PeerClient, allowance: LockedAllowance) {
+    init(inbox: Inbox, client: PeerClient, card: OwnContactCard, allowance: LockedAllowance) {
         (self.inbox, self.client, self.allowance) = (inbox, client, allowance)
+        confined = client.confined(at: card)
     }
 
     /// This node makes the audit itself if the member that it has drawn comes to no result.
     /// - Parameter payAgain: returns whether the holder can afford that, since the member may have got most of the file.
-    func perform(_ audit: WholeAudit, payAgain: () async -> Bool = { true }) async -> AuditOutcome {
+    func perform(_ audit: WholeAudit, isFromWebsite: Bool = false, payAgain: () async -> Bool = { true }) async
+        -> AuditOutcome
+    {
         let cards = await inbox.ask {
             $0.membership.members.filter { $0.isPresent && !$0.hasStopped }.map(\.card.value)
         }
@@ -38,7 +42,7 @@ final class WholeAudits: WholeAuditBackend {
             let outcome = await delegate(audit, to: card)
             guard outcome == .inconclusive, await payAgain() else { return outcome }
         }
-        return await client.perform(audit)
+        return await (isFromWebsite ? confined : client).perform(audit)
     }
 
     func progress(of audit: WholeAudit, for member: NodeID) -> WholeAudit.Answer {
@@ -54,7 +58,8 @@ final class WholeAudits: WholeAuditBackend {
             }
             state.jobs[member] = Job(audit: audit, began: now)
             Task {
-                let outcome = await client.perform(audit)
+                // A member's mirror may have been entered on that member's website.
+                let outcome = await (audit.followsRedirects ? confined : client).perform(audit)
                 self.state.withLock { if $0.jobs[member]?.began == now { $0.jobs[member]?.outcome = outcome } }
             }
             return WholeAudit.Answer(nil)

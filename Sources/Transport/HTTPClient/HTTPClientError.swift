@@ -7,6 +7,8 @@ public enum HTTPClientError: Error, Hashable, Sendable {
     case badRequest(String)
     case unresolved
     case unreachable
+    /// The request's `Confinement` does not permit the address.
+    case confined
     case timedOut
     /// The transfer was slower than the request allows.
     case stalled
@@ -42,6 +44,8 @@ extension HTTPClientError: CustomStringConvertible {
         case .badRequest(let what): "the request cannot be sent: \(what)"
         case .unresolved: "the host name cannot be resolved"
         case .unreachable: "nothing listens there"
+        case .confined:
+            "an address from the website must not lead into a private network, or to other ports of this machine than 80 and 443"
         case .timedOut: "no answer came in time"
         case .stalled: "the transfer became too slow"
         case .connectionLost: "the connection was lost"

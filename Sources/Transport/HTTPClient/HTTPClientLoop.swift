@@ -28,6 +28,7 @@ final class HTTPClientLoop {
             for number in mail.cancellations { cancel(number) }
             if isStopping { break }
             for order in queue.expire(at: now) { refuse(order, .busy) }
+            for transfer in transfers.values { transfer.allowForLookup() }
             var running: Int32 = 0
             curl_multi_perform(multi, &running)
             collect()

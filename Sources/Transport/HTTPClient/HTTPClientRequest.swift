@@ -20,6 +20,8 @@ public struct HTTPClientRequest: Sendable {
     /// If true, the client never connects to private addresses (`IPAddress.isPrivate`), even if the host's name
     /// resolves to one.
     public var refusesPrivate = false
+    /// If set, the request fails as `confined` wherever this does not permit it to go.
+    public var confinement: Confinement?
     /// Whether `http_proxy`, `https_proxy`, `all_proxy` and `no_proxy` apply, as they do for curl.
     public var usesProxy = false
     /// How many redirects to follow. Must be 0 for signed requests, since a signature is valid only for one path and
@@ -32,8 +34,8 @@ public struct HTTPClientRequest: Sendable {
     public var opensConnection = false
     /// The maximum speed at which the answer's body is read, in bytes per second; nil for no limit.
     public var mostBytesPerSecond: Int?
-    /// The time limit for the whole exchange, including name resolution; nil for none. The same limit applies
-    /// separately to the wait for a free connection before the exchange. If no connection becomes free in time, the
+    /// The time limit for the whole exchange; nil for none. A slow name server extends it by up to 10 s. The same
+    /// limit applies separately to the wait for a free connection before the exchange. If no connection becomes free in time, the
     /// request fails as `busy`. It does not fail as `timedOut`, since the host did not cause the delay.
     public var timeLimit: Duration?
     /// Ends the transfer if it is slower than this; nil for no limit.

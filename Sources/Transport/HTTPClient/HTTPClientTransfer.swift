@@ -8,7 +8,9 @@ final class HTTPClientTransfer {
     /// The maximum size of an answer's head, in bytes. The heads that nodes send are shorter.
     private static let headLimit = 64 << 10
     /// The time limit for establishing a connection.
-    private static let connectMilliseconds = 5_000
+    private static let connectLimit = Duration.seconds(5)
+    /// So much of the wait for a name server counts towards no time limit. glibc asks up to three, and waits 5 s for each.
+    static let lookupGrace = Duration.seconds(10)
     /// While an answer arrives, its cost is checked each time this many bytes or this many chunks have been received.
     /// Receiving an answer costs allowance, since this node sends acknowledgements. A fast answer arrives in chunks of
     /// 16 KiB. Chunks are counted too, because the acknowledgements of tiny packets take more bytes than the answer
@@ -32,10 +34,16 @@ final class HTTPClientTransfer {
     private var destination = Destination.undecided
     /// How many bytes of the upload's source were read.
     private var readSoFar = ByteCount.zero
+    /// Nil unless the host's name is being looked up.
+    private var lookupBegan: ContinuousClock.Instant?
+    /// What was added to the time limits.
+    private var grace = Duration.zero
     /// The descriptor that a paused upload waits for.
     private(set) var pausedSource: Int32?
     /// The error with which a callback ended the transfer. libcurl's result code does not identify this error.
     private var verdict: HTTPClientError?
+    /// Whether the request's confinement has refused the address that was tried last.
+    private var isConfined = false
     /// Why libcurl has not taken one of the options.
     private var refusal: CURLcode?
 
@@ -76,6 +84,8 @@ final class HTTPClientTransfer {
     /// The transfer's outcome. An error from a callback takes precedence over libcurl's result.
     func outcome(of code: CURLcode) -> Result<HTTPClientResponse, HTTPClientError> {
         if let verdict { return .failure(verdict) }
+        if code == CURLE_COULDNT_CONNECT, isConfined { return .failure(.confined) }
+        if code == CURLE_OPERATION_TIMEDOUT, lookupBegan != nil { return .failure(.unresolved) }
         // If a server refuses an upload, it sends an answer and closes the connection. The outcome is then this answer,
         // and not the failed write.
         let refusedUpload = code == CURLE_SEND_ERROR && head.status >= 400
@@ -99,7 +109,22 @@ final class HTTPClientTransfer {
         curl_easy_pause(handle, CURLPAUSE_CONT)
     }
 
+    /// Call this before libcurl goes on. It counts a look-up towards its time limits, and would blame a host for a silent name server.
+    /// Longer limits for all requests would instead delay the change from a dead host or address to the next.
+    func allowForLookup() {
+        guard let lookupBegan else { return }
+        grace = max(grace, min(.seconds((.now - lookupBegan).components.seconds), Self.lookupGrace))
+        setTimeLimits()
+    }
+
     // MARK: Request
+
+    private func setTimeLimits() {
+        set(CURLOPT_CONNECTTIMEOUT_MS, Int((Self.connectLimit + grace).wholeMilliseconds))
+        if let limit = order.request.timeLimit {
+            set(CURLOPT_TIMEOUT_MS, max(1, Int((limit + grace).wholeMilliseconds)))
+        }
+    }
 
     private func prepare(_ request: HTTPClientRequest) throws(HTTPClientError) {
         let context = Unmanaged.passUnretained(self).toOpaque()
@@ -129,14 +154,13 @@ final class HTTPClientTransfer {
         // This option replaces the system's file of certificate authorities. libcurl still trusts the system's
         // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
-        set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
         if let address = request.localAddress { set(CURLOPT_INTERFACE, "host!\(address)") }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)
             set(CURLOPT_FORBID_REUSE, 1)
         }
         if let most = request.mostBytesPerSecond { set(CURLOPT_MAX_RECV_SPEED_LARGE, most) }
-        if let limit = request.timeLimit { set(CURLOPT_TIMEOUT_MS, max(1, Int(limit.wholeMilliseconds))) }
+        setTimeLimits()
         if let slowest = request.slowest {
             set(CURLOPT_LOW_SPEED_LIMIT, Int(slowest.bytesPerSecond.bytes))
             set(CURLOPT_LOW_SPEED_TIME, max(1, Int(slowest.over.components.seconds)))
@@ -150,7 +174,7 @@ final class HTTPClientTransfer {
         setCallback(CURLOPT_WRITEFUNCTION) { bytes, size, count, context in
             HTTPClientTransfer.from(context).received(UnsafeRawBufferPointer(start: bytes, count: size * count))
         }
-        if request.refusesPrivate || request.metering != nil || request.connected != nil { prepareConnection(context) }
+        if request.unixSocket == nil { prepareConnection(context) }
         try prepareBody(request, context)
         try prepareFields(request)
     }
@@ -176,20 +200,24 @@ final class HTTPClientTransfer {
             let transfer = HTTPClientTransfer.from(context)
             let (port, localPort) = (UInt16(truncatingIfNeeded: port), UInt16(truncatingIfNeeded: localPort))
             guard let address, let target = IPAddress(String(cString: address)),
-                transfer.begin(at: target, port, from: localPort)
+                transfer.begin(at: Endpoint(address: target, port: port), from: localPort)
             else {
-                _ = transfer.abort(.unreachable)
+                _ = transfer.abort(transfer.isConfined ? .confined : .unreachable)
                 return CURL_PREREQFUNC_ABORT
             }
             return CURL_PREREQFUNC_OK
         }
-        for code in [opening, closing, beginning] { check(code) }
+        set(CURLOPT_RESOLVER_START_DATA, context)
+        let resolving = curl_set_lookup_callback(handle) { _, _, context in
+            HTTPClientTransfer.from(context).lookupBegan = .now
+            return 0
+        }
+        for code in [resolving, opening, closing, beginning] { check(code) }
     }
 
     private func open(_ address: UnsafeMutablePointer<curl_sockaddr>) -> Int32 {
-        if order.request.refusesPrivate {
-            guard let target = IPAddress(address), !target.isPrivate else { return -1 }
-        }
+        lookupBegan = nil
+        guard let target = Endpoint(address), mayConnect(to: target) else { return -1 }
         let descriptor = socket(address.pointee.family, address.pointee.socktype, address.pointee.protocol)
         if descriptor >= 0, let metering = order.request.metering {
             connections.opened(descriptor, isIPv6: address.pointee.family == AF_INET6, by: metering)
@@ -198,13 +226,20 @@ final class HTTPClientTransfer {
     }
 
     /// Called before the request is sent, on a new or reused connection. Returns false if the address is forbidden.
-    private func begin(at address: IPAddress, _ port: UInt16, from localPort: UInt16) -> Bool {
-        guard !order.request.refusesPrivate || !address.isPrivate else { return false }
+    private func begin(at target: Endpoint, from localPort: UInt16) -> Bool {
+        // libcurl also looks up the address to connect from, after it has opened the socket.
+        lookupBegan = nil
+        guard mayConnect(to: target) else { return false }
         if let metering = order.request.metering {
-            connection = connections.take(from: localPort, to: Endpoint(address: address, port: port), for: metering)
+            connection = connections.take(from: localPort, to: target, for: metering)
         }
         order.request.connected?()
         return true
+    }
+
+    private func mayConnect(to target: Endpoint) -> Bool {
+        isConfined = order.request.confinement?(target) == false
+        return !isConfined && !(order.request.refusesPrivate && target.address.isPrivate)
     }
 
     /// Charges the last costs of the exchange and releases its connection.
@@ -360,14 +395,6 @@ final class HTTPClientTransfer {
         readSoFar += ByteCount(count)
         progress(readSoFar)
         return count
-    }
-}
-
-extension IPAddress {
-    init?(_ address: UnsafeMutablePointer<curl_sockaddr>) {
-        var bytes = [UInt8](repeating: 0, count: 16)
-        let count = curl_address_bytes(address, &bytes)
-        self.init(networkOrder: bytes.prefix(Int(count)))
     }
 }
 

@@ -8,6 +8,14 @@ public struct Mail: Equatable, Sendable {
         public let description: String
     }
 
+    /// What libcurl's callbacks work on.
+    private struct Progress {
+        var rest: ArraySlice<UInt8>
+        let confinement: Confinement?
+        /// Whether that has refused the address that was tried last.
+        var isConfined = false
+    }
+
     /// `smtp://host:port` or `smtps://host:port`.
     public var server: String
     public var user: String?
@@ -22,8 +30,6 @@ public struct Mail: Equatable, Sendable {
     public var isLocal = false
     /// For the greeting, if the machine's own name has no domain.
     public var domain: String?
-    /// See `HTTPClientRequest.refusesPrivate`.
-    public var refusesPrivate = false
 
     public init(server: String, sender: String, recipient: String) {
         (self.server, self.sender, self.recipient) = (server, sender, recipient)
@@ -31,7 +37,7 @@ public struct Mail: Equatable, Sendable {
 
     /// Blocks the thread. An `HTTPClient` must exist, since that sets libcurl up.
     /// - Parameter authority: a PEM file with further certificate authorities.
-    func deliver(within limit: Duration, authority: String?) throws(Failure) {
+    func deliver(within limit: Duration, authority: String?, confinement: Confinement?) throws(Failure) {
         guard let handle = curl_easy_init() else { throw Failure(description: "libcurl has no memory") }
         let recipients = curl_slist_append(nil, "<\(recipient)>")
         defer {
@@ -46,31 +52,34 @@ public struct Mail: Equatable, Sendable {
         ]
         let numbers = [
             (CURLOPT_NOSIGNAL, 1), (CURLOPT_UPLOAD, 1), (CURLOPT_USE_SSL, Int(encryption.rawValue)),
-            (CURLOPT_TIMEOUT_MS, Int(limit.wholeMilliseconds)),
+            (CURLOPT_TIMEOUT_MS, Int((limit + HTTPClientTransfer.lookupGrace).wholeMilliseconds)),
         ]
         var results = texts.compactMap { option, text in text.map { curl_set_string(handle, option, $0) } }
         results +=
             numbers.map { curl_set_long(handle, $0, $1) } + [curl_set_list(handle, CURLOPT_MAIL_RCPT, recipients)]
         let reading = curl_set_transfer_callback(handle, CURLOPT_READFUNCTION) { buffer, size, count, context in
-            guard let rest = context?.assumingMemoryBound(to: ArraySlice<UInt8>.self) else { return 0 }
-            let part = rest.pointee.prefix(size * count)
+            guard let progress = context?.assumingMemoryBound(to: Progress.self) else { return 0 }
+            let part = progress.pointee.rest.prefix(size * count)
             UnsafeMutableRawBufferPointer(start: buffer, count: part.count).copyBytes(from: part)
-            rest.pointee.removeFirst(part.count)
+            progress.pointee.rest.removeFirst(part.count)
             return part.count
         }
-        if refusesPrivate {
-            let opening = curl_set_open_socket_callback(handle) { _, _, address in
-                guard let address, IPAddress(address)?.isPrivate == false else { return -1 }
-                return socket(address.pointee.family, address.pointee.socktype, address.pointee.protocol)
-            }
-            results.append(opening)
+        let opening = curl_set_open_socket_callback(handle) { context, _, address in
+            guard let progress = context?.assumingMemoryBound(to: Progress.self), let address,
+                let target = Endpoint(address)
+            else { return -1 }
+            let isConfined = progress.pointee.confinement?(target) == false
+            progress.pointee.isConfined = isConfined
+            return isConfined ? -1 : socket(address.pointee.family, address.pointee.socktype, address.pointee.protocol)
         }
-        var rest = message[...]
-        let result = withUnsafeMutablePointer(to: &rest) { rest in
-            results += [curl_set_quick_exit(handle), reading, curl_set_pointer(handle, CURLOPT_READDATA, rest)]
+        var progress = Progress(rest: message[...], confinement: confinement)
+        let result = withUnsafeMutablePointer(to: &progress) { progress in
+            results += [curl_set_quick_exit(handle), reading, opening]
+            results += [CURLOPT_READDATA, CURLOPT_OPENSOCKETDATA].map { curl_set_pointer(handle, $0, progress) }
             return results.first { $0 != CURLE_OK } ?? curl_easy_perform(handle)
         }
         guard result != CURLE_OK else { return }
+        guard !progress.isConfined else { throw Failure(description: "\(HTTPClientError.confined)") }
         let code = curl_response_code(handle)
         let cause = code >= 400 ? "it answered \(code)" : String(cString: curl_easy_strerror(result))
         throw Failure(description: "the mail server has not taken it: \(cause)")

@@ -98,7 +98,7 @@ extension PeerClient {
         request.metering = metering
         request.range = expectation.bytes
         request.slowest = slowest
-        request.authority = authority
+        (request.authority, request.confinement) = (authority, confinement)
         request.refusesPrivate = refusesPrivate
         request.answerLimit = .kibibytes(16)
         let missing = Mutex(Int64(expectation.bytes.count))
@@ -164,9 +164,9 @@ public enum FetchFailure: Error, Hashable, Sendable {
         switch error {
         case .declined: self = .declined
         case .unaffordable: self = .unaffordable
-        case .badRequest, .unresolved, .unreachable, .timedOut, .stalled, .connectionLost, .requestUnread, .truncated,
-            .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .unreadable, .sourceTooShort, .cancelled, .busy,
-            .stopped, .other:
+        case .badRequest, .unresolved, .unreachable, .confined, .timedOut, .stalled, .connectionLost, .requestUnread,
+            .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .untrusted, .unreadable, .sourceTooShort,
+            .cancelled, .busy, .stopped, .other:
             self = .failed(error)
         }
     }

@@ -32,7 +32,7 @@ extension PeerClient {
             }
         if let invite, invite.expires <= now() { throw .expired }
         let request = JoinRequest(by: identity, invite: invite, reachedAt: reachedAt)
-        let answer = try await send(request, to: member, at: door.url, refusesPrivate: PrivateAddresses.areForbidden)
+        let answer = try await send(request, to: member, at: door.url, refusesPrivate: false)
         return try AcceptedJoin(answer, for: identity, inviter: member, network: invite?.network)
     }
 

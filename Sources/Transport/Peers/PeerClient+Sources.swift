@@ -20,7 +20,7 @@ extension PeerClient {
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         var request = request
-        request.refusesPrivate = refusesPrivate || PrivateAddresses.areForbidden
+        request.refusesPrivate = refusesPrivate
         let size = request.method == "HEAD" ? .zero : request.range.map { ByteCount($0.count) } ?? .mebibytes(1)
         return try await download(
             request, with: size < .mebibytes(1) ? httpClient : fileClient ?? httpClient,
@@ -35,7 +35,7 @@ extension PeerClient {
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         var request = request
-        request.authority = authority
+        (request.authority, request.confinement) = (authority, confinement)
         guard let traffic else { return try await httpClient.download(request, accepting: accepting, into: sink) }
         guard allowance.admitReceived(0),
             let metering = await RequestMetering.paying(

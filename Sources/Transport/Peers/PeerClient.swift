@@ -22,6 +22,8 @@ public struct PeerClient: Sendable {
     public var paysForRequests = true
     /// Whether another part of this node already has the proof that a member answers at a URL.
     public var hasProof: @Sendable (NodeID, String) async -> Bool = { _, _ in false }
+    /// Applies to each request and mail.
+    public var confinement: Confinement?
     let proven = ProvenURLs()
     let identity: Identity
     private let statementVerifier: StatementVerifier
@@ -192,6 +194,7 @@ public struct PeerClient: Sendable {
                 body: body)
             (request.metering, request.authority, request.refusesPrivate) = (metering, authority, refusesPrivate)
             (request.timeLimit, request.answerLimit) = (rules.timeLimit, rules.answerLimit)
+            request.confinement = confinement
             adjust(&request)
             do throws(HTTPClientError) {
                 let answer = try await httpClient.send(request)
@@ -233,7 +236,7 @@ public struct PeerClient: Sendable {
         defer { metering.settle() }
         var request = request
         request.metering = metering
-        request.authority = authority
+        (request.authority, request.confinement) = (authority, confinement)
         return try await httpClient.send(request)
     }
 
@@ -245,14 +248,16 @@ public struct PeerClient: Sendable {
         }
         var request = request
         (request.authority, request.answerLimit) = (authority, Self.ownerMessageSize / 4)
+        request.confinement = confinement
         return try await httpClient.send(request)
     }
 
     public func sendToOwner(_ mail: Mail, within limit: Duration) async throws {
         guard payForMessageToOwner() else { throw HTTPClientError.unaffordable }
-        try await withCheckedThrowingContinuation { [authority] (continuation: CheckedContinuation<Void, any Error>) in
+        try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
             DispatchQueue.global().async {
-                continuation.resume(with: Result { try mail.deliver(within: limit, authority: authority) })
+                continuation.resume(
+                    with: Result { try mail.deliver(within: limit, authority: authority, confinement: confinement) })
             }
         }
     }
@@ -278,8 +283,8 @@ extension CallFailure {
         case .timedOut, .stalled: self = .timedOut
         case .truncated, .answerTooLarge, .tooManyRedirects, .notHTTP, .declined: self = .malformed
         case .unaffordable, .cancelled, .busy, .stopped: self = .untried
-        case .badRequest, .unresolved, .unreachable, .connectionLost, .requestUnread, .untrusted, .unreadable,
-            .sourceTooShort, .other:
+        case .badRequest, .unresolved, .unreachable, .confined, .connectionLost, .requestUnread, .untrusted,
+            .unreadable, .sourceTooShort, .other:
             self = .unreachable
         }
     }

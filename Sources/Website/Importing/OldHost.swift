@@ -55,7 +55,7 @@ struct OldHost: Sendable {
     }
 
     func mayBePrivate(_ url: URL) -> Bool {
-        !PrivateAddresses.areForbidden && (trustsAll || url.host() == trusted?.host() && url.port == trusted?.port)
+        trustsAll || url.host() == trusted?.host() && url.port == trusted?.port
     }
 
     func fetch(_ first: URL, limit: ByteCount) async throws -> Answer {

@@ -2,7 +2,6 @@ import Foundation
 import Library
 import Operations
 import Primitives
-import Transport
 
 /// All pages of a show's feed at its old host.
 struct OldShow {
@@ -44,10 +43,6 @@ struct OldShow {
                 let shown = text.contains("@") ? "This" : "“\(text.excerpt)”"
                 throw AdminError(
                     .unusable, "\(shown) is not the address of a feed; give one that begins with https://.")
-            }
-            guard !url.isPrivate || !PrivateAddresses.areForbidden else {
-                throw AdminError(
-                    .unusable, "This feed has a private address; run `\(program) import` on the server instead.")
             }
             (host.trusted, host.trustsAll) = (url, url.isPrivate)
             host.note(loginOf: url)

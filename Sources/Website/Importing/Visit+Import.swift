@@ -53,7 +53,7 @@ extension Visit {
         func begin(_ feed: ImportRequest.Feed) async throws {
             var request = ImportRequest(feed, as: form["as"])
             (request.publishes, request.takesAsItIs) = (!form["publish"].isEmpty, !form["asIs"].isEmpty)
-            _ = try await site.begin(request)
+            _ = try await site.begin(request, isFromWebsite: true)
         }
         if form.has("stop") {
             await site.stopImports(for: form["stop"])

@@ -6,6 +6,10 @@ import Synchronization
 
 extension Website: ShowImporting {
     public func begin(_ request: ImportRequest) async throws -> ImportView {
+        try await begin(request, isFromWebsite: false)
+    }
+
+    func begin(_ request: ImportRequest, isFromWebsite: Bool) async throws -> ImportView {
         let job = try ShowImport(request, to: self, at: await node.recent().siteURL(of:))
         guard let host = oldHosts.withLock(\.self) else { throw HTTPError.starting }
         let view = job.view
@@ -19,7 +23,7 @@ extension Website: ShowImporting {
             if imports.count >= Account.limit { imports = imports.filter(\.value.job.view.isRunning) }
             let task = Task {
                 await earlier?.task.value
-                await job.run(request.feed, through: host)
+                await job.run(request.feed, through: isFromWebsite ? host.confined : host)
             }
             imports[view.account] = (job, task)
         }

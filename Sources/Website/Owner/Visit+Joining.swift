@@ -78,6 +78,6 @@ extension Visit {
         guard let start = text.firstRange(of: "potluck1")?.lowerBound else {
             throw AdminError(.unusable, "This is not an invite; one begins with “potluck1”.")
         }
-        _ = try await site.node.operations.members.join(String(text[start...]))
+        _ = try await site.node.operations.members.join(String(text[start...]), isFromWebsite: true)
     }
 }

@@ -34,6 +34,7 @@ extension Visit {
         let amount = try form.line("amount", limit: 100)
         mirror.amount = amount.isEmpty ? nil : try MirrorSettings.amount(in: amount)
         (mirror.follow, mirror.isReserve) = ([try form.line("follow", limit: 2000)], !form["reserve"].isEmpty)
+        mirror.isFromWebsite = true
         let view = try await site.node.operations.mirrors.add(mirror)
         site.node.forgetSnapshot()
         return .section("Your new mirror", view.mirror.url, .list((view.remarks ?? []).map { "<li>\($0)</li>" }))

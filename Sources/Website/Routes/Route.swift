@@ -116,13 +116,13 @@ struct Route: Sendable {
         Route("POST", "/-/feeds/:name/remove", .publisher, .form) { try await $0.removeCollection() },
 
         Route("GET", "/-/import", .owner) { $0.importPage() },
-        Route("POST", "/-/import", .owner, .multipart) { try await $0.callingOut($0.changeImport) },
+        Route("POST", "/-/import", .owner, .multipart) { try await $0.changeImport() },
         Route("GET", "/-/import/events", .owner) { try await $0.importEvents() },
         Route("GET", "/-/node", .owner) { try await $0.dashboardPage() },
         Route("GET", "/-/node/exchange.csv", .owner) { try await $0.exchangeTable() },
         Route("GET", "/-/node/events", .owner) { try await $0.dashboardEvents() },
         Route("GET", "/-/network", .owner) { try await $0.networkPage() },
-        Route("POST", "/-/network", .owner, .form) { try await $0.callingOut($0.changeNetwork) },
+        Route("POST", "/-/network", .owner, .form) { try await $0.changeNetwork() },
         Route("GET", "/-/readers", .owner) { try $0.heavyReadersPage() },
         Route("POST", "/-/readers", .owner, .form) { visit in
             try await visit.saving(visit.form, or: { try $0.heavyReadersPage() }, visit.changeBlocks)

@@ -84,13 +84,6 @@ struct Visit {
         }
     }
 
-    /// For a change that makes the node call a server of the visitor's choice. Only the visitors of a node with a private address
-    /// are in its network already.
-    func callingOut(_ change: () async throws -> WebResponse) async throws -> WebResponse {
-        let isPublic = try await URL(web: site.node.recent().facts.url)?.isPrivate != true
-        return try await PrivateAddresses.$areForbidden.withValue(isPublic) { try await change() }
-    }
-
     private var navigation: Markup {
         var links = [("/", "Files"), ("/-/feeds", "Feeds"), ("/-/statistics", "Statistics")]
         if account.role == .owner {

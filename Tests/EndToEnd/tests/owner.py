@@ -4,6 +4,7 @@ import os
 import re
 import shlex
 import socket
+import stat
 import subprocess
 import threading
 import time
@@ -18,14 +19,14 @@ from harness.figures import Figures, Skipped
 from harness.machines import Machine
 from harness.mail import mailbox
 from harness.network import ENVIRONMENT, Folder, Node, Plan, free_ports, until
-from harness.origins import Origin
+from harness.origins import Origin, Resource
 from harness.scenes import single
 from harness.shows import Show
 from harness.visitors import PASSWORD, Visitor, account
 
 TIMEOUT = 90
-# It is not in a private range. The test's machine has it on its loopback interface, and no other interface.
-PUBLIC = "192.175.48.1"
+# They are in no private range. The node's machine has the first two, and a cable to the third, and to nothing else.
+PUBLIC, PUBLIC6, ELSEWHERE = "192.175.48.1", "2620:4f:8000::1", "192.175.48.2"
 
 
 def on_terminal(node: Node, *words: str) -> str:
@@ -175,53 +176,146 @@ class Webhook(BaseHTTPRequestHandler):
         pass
 
 
+def serve_webhook(stack: ExitStack, port: int = 0) -> HTTPServer:
+    webhook = stack.enter_context(HTTPServer(("0.0.0.0", port), Webhook))
+    webhook.hosts = []
+    threading.Thread(target=webhook.serve_forever, daemon=True).start()
+    stack.callback(webhook.shutdown)
+    return webhook
+
+
 def confinement(program: str, folder: Folder, figures: Figures) -> None:
     """The node listens on loopback, as behind a web server, so its commands may reach private addresses."""
     if os.geteuid() != 0:
         raise Skipped("network namespaces take root")
     hosts, mark, expect = folder.path / "hosts", folder.path / "mark", figures.expect
-    hosts.write_text(f"127.0.0.1 localhost inner.test\n{PUBLIC} outer.test {socket.gethostname()}\n")
+    names = f"127.0.0.1 localhost inner.test\n{PUBLIC} outer.test {socket.gethostname()}\n{PUBLIC6} six.test\n"
+    hosts.write_text(f"{names}{ELSEWHERE} far.test\n")
     with ExitStack() as stack:
-        machine = Machine(stack, {Path("/etc/hosts"): hosts})
-        machine.run(f"ip address add {PUBLIC} dev lo")
+        machine, far = Machine(stack, {Path("/etc/hosts"): hosts}), Machine(stack, {})
+        machine.run(f"ip link add wire type veth peer name wire netns {far.pid}; ip address add {PUBLIC6} dev lo")
+        for each, address in (machine, PUBLIC), (far, ELSEWHERE):
+            each.run(f"ip address add {address}/24 dev wire; ip link set wire up")
+        with far.entered():
+            far_origin, far_mail = stack.enter_context(Origin(ELSEWHERE, 8000)), stack.enter_context(mailbox(ELSEWHERE))
+            far_webhook = serve_webhook(stack)
         stack.enter_context(machine.entered())
         authority = Authority(folder.path)
         certificate, key = map(str, authority.certify("outer.test"))
         flags = "--url", "https://outer.test", "--tls-certificate", certificate, "--tls-key", key
         node = stack.enter_context(running(new_node(program, folder, "anna"), *flags))
         other = stack.enter_context(running(new_node(program, folder, "ben")))
-        origin, mail = stack.enter_context(Origin()), stack.enter_context(mailbox("0.0.0.0"))
-        webhook = stack.enter_context(HTTPServer(("0.0.0.0", 0), Webhook))
-        webhook.hosts = []
-        threading.Thread(target=webhook.serve_forever, daemon=True).start()
-        stack.callback(webhook.shutdown)
+        origin, mail = stack.enter_context(Origin("0.0.0.0", 8000)), stack.enter_context(mailbox("0.0.0.0"))
+        webhook, site = serve_webhook(stack), serve_webhook(stack, 80)
         owner = Visitor(node, {"Host": "outer.test"}, authority.certificate)
         owner.context.check_hostname = False
         owner.enter(node.succeed("account", "add", "anna"))
 
-        def notify(host: str) -> list[int]:
-            fields = {"to": "a+b@example.org", "server": f"{host}:{mail.server_address[1]}", "url": f"http://{host}:{webhook.server_port}/hush"}
+        def notify(host: str, mail_port: int = mail.server_address[1], port: int = webhook.server_port) -> list[int]:
+            fields = {"to": "a+b@example.org", "server": f"{host}:{mail_port}", "url": f"http://{host}:{port}/hush"}
             return [owner.submit("/-/settings/notify", way=way, **fields).status for way in ("mail", "webhook")]
 
-        expect("notifications to private addresses", [notify(host) for host in ("127.0.0.1", "inner.test", "2130706433")], [[400, 400]] * 3)
+        def is_refused(url: str) -> bool:
+            return "ports of this machine" in owner.submit("/-/settings/notify", way="webhook", url=url).text
+
+        closed = "127.0.0.1", "inner.test", "2130706433", "outer.test"
+        expect("notifications to private addresses and closed ports", [notify(host) for host in closed], [[400, 400]] * 4)
+        expect("  by IPv6", [is_refused(f"http://{host}:{webhook.server_port}/") for host in ("six.test", f"[::ffff:{PUBLIC}]", "[::1]")], [True] * 3)
         for target in f"touch {mark}", f"http://inner.test:{webhook.server_port}/":
             owner.submit("/-/settings", notify=target, notifyAddress=target)
             owner.submit("/-/settings/notify")
         expect("  commands that have run, webhooks, mails", (mark.exists(), webhook.hosts, mail.greetings), (False, [], []))
-        expect("to public ones", (notify("outer.test"), set(webhook.hosts), mail.messages[0]["To"]), ([303, 303], {"outer.test"}, "a+b@example.org"))
-        expect("  the greeting has a domain", "." in mail.greetings[0], True)
-        expect("  the page has the host; the secret", [words in owner.page("/-/settings").text for words in ("at outer.test", "hush")], [True, False])
+        expect("to the machine's own website", (is_refused("http://outer.test/"), site.hosts), (False, ["outer.test"]))
+        statuses = notify("far.test", far_mail.server_address[1], far_webhook.server_port)
+        expect("to public ones", (statuses, far_webhook.hosts, far_mail.messages[0]["To"]), ([303, 303], ["far.test"], "a+b@example.org"))
+        expect("  the greeting has a domain", "." in far_mail.greetings[0], True)
+        expect("  the page has the host; the secret", [words in owner.page("/-/settings").text for words in ("at far.test", "hush")], [True, False])
         owner.submit("/-/settings/notify", way="off")
         expect("  turned off", "sends no notifications" in node.command("notify").stderr, True)
 
-        feed = urlsplit(Show(origin, "show", 1).publish())
-        owner.submit_files("/-/import", url=f"http://inner.test:{feed.port}{feed.path}", **{"as": "show"})
-        until(TIMEOUT, lambda: 'class="problem"' in owner.page("/-/import").text, "the import fails")
-        node.succeed("post", "--as", "anna/files/a.zip", str(folder.file("a.zip", 200_000)))
-        owner.submit("/-/network", action="add-mirror", what=origin.url, **{"for": "anna/files/"})
+        def fails_to_import(url: str) -> bool:
+            owner.submit_files("/-/import", url=url, **{"as": "show"})
+            until(TIMEOUT, lambda: 'class="problem"' in owner.page("/-/import").text, "the import fails")
+            return "ports of this machine" in owner.page("/-/import").text
+
+        inner, outer = "http://inner.test:8000", "http://outer.test:8000"
+        origin.url = inner + "/"
+        feed = urlsplit(Show(origin, "show", 1).publish()).path
+        show = Show(far_origin, "far", 1)
+        show.cover, show.audio[0].status, show.audio[0].fields = f"{outer}/show/cover.png", 302, {"Location": f"{outer}/show/1.mp3"}
+        feeds = inner + feed, outer + feed, show.redirect(outer + feed), show.publish()
+        expect("refused feeds: private, at a closed port, after a redirect, with such files", list(map(fails_to_import, feeds)), [True] * 4)
+        node.succeed("post", "--as", "anna/files/a.zip", str(file := folder.file("a.zip", 200_000)))
+        for url in inner, outer:
+            owner.submit("/-/network", action="add-mirror", what=url, **{"for": "anna/files/"})
         owner.submit("/-/network", action="join", what=other.succeed("invite"))
-        expect("private feeds, mirrors and invites: requests, mirrors, members", (origin.requests, node.ask("mirror", "list"), len(other.ask("peers"))), ([], [], 1))
-        expect("  the command imports", node.command("import", feed.geturl(), "--as", "show").returncode, 0)
+        expect("with mirrors and an invite: requests, mirrors, members", (origin.requests, node.ask("mirror", "list"), len(other.ask("peers"))), ([], [], 1))
+
+        far_origin.files["a.zip"] = origin.files["a.zip"] = Resource(file.read_bytes())
+        owner.submit("/-/network", action="add-mirror", what="http://far.test:8000", **{"for": "anna/files/"})
+        node.stop()
+        hosts.write_text(f"{names}127.0.0.1 far.test\n")
+        node.start("run", *flags)
+        until(TIMEOUT, node.is_up, "the node is back")
+        until(TIMEOUT, lambda: owner.request("GET", "/anna/files/a.zip") and "ports of this machine" in node.succeed("status"), "the mirror is refused")
+        expect("requests after a restart, when a mirror's name has become private", origin.requests, [])
+        commands = ("import", inner + feed, "--as", "show"), ("mirror", "add", outer, "--for", "anna/files/")
+        expect("the commands import, and add a mirror", [node.command(*words).returncode for words in commands], [0, 0])
 
 
-SCENES = [single("first_sign_in", first_sign_in), single("forms", forms), single("limits", limits), single("confinement", confinement, "iproute2")]
+def answer_with_loopback(server: socket.socket) -> None:
+    """A name server that gives each name the address 127.0.0.1, and no other."""
+    while True:
+        query, client = server.recvfrom(512)
+        end = query.index(0, 12) + 5
+        record = bytes.fromhex("c00c 0001 0001 0000003c 0004 7f000001") if query[end - 4 : end - 2] == b"\0\1" else b""
+        server.sendto(query[:2] + bytes([0x81, 0x80, 0, 1, 0, bool(record), 0, 0, 0, 0]) + query[12:end] + record, client)
+
+
+def silent_name_server(program: str, folder: Folder, figures: Figures) -> None:
+    """The system waits five seconds for the first name server, and then asks the second."""
+    if os.geteuid() != 0:
+        raise Skipped("network namespaces take root")
+    resolver = folder.path / "resolv.conf"
+    resolver.write_text("nameserver 127.0.0.2\nnameserver 127.0.0.3\n")
+    with ExitStack() as stack:
+        stack.enter_context(Machine(stack, {Path("/etc/resolv.conf"): resolver}).entered())
+        silent, answering = (stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)) for _ in range(2))
+        silent.bind(("127.0.0.2", 53))
+        answering.bind(("127.0.0.3", 53))
+        threading.Thread(target=answer_with_loopback, args=[answering], daemon=True).start()
+        webhook = serve_webhook(stack)
+        node = stack.enter_context(running(new_node(program, folder, "anna"), "--notify", f"http://hook.test:{webhook.server_port}/"))
+        figures.expect("a notification", (node.command("notify").returncode, set(webhook.hosts)), (0, {"hook.test"}))
+        figures.expect("  the silent server was asked", b"\4hook\4test" in silent.recv(512, socket.MSG_DONTWAIT), True)
+
+
+def passwords(program: str, folder: Folder, figures: Figures) -> None:
+    """Only the node's user and group read the settings."""
+    node = new_node(program, folder, "anna")
+    file, copy = node.data / "node.yaml", node.data / "node.yaml.newer"
+
+    def modes() -> list[str]:
+        return [stat.filemode(each.stat().st_mode) for each in sorted(node.data.glob("node.yaml*"))]
+
+    node.create()
+    figures.expect("after `init`", modes(), ["-rw-r-----"])
+    copy.write_text(file.read_text())
+    for each in file, copy:
+        each.chmod(0o644)
+    with running(node):
+        figures.expect("files that all could read, after a start", modes(), ["-rw-r-----"] * 2)
+        copy.unlink()
+        file.chmod(0o664)
+        (owner := account(node, "anna")).submit("/-/settings", notice="Anna")
+        figures.expect("after a change on the website", (modes(), "notice: Anna" in file.read_text()), (["-rw-rw----"], True))
+        if os.geteuid() == 0:
+            os.chown(node.data / "identity.key", 65534, 65534)
+            owner.submit("/-/settings", notice="Ben")
+            figures.expect("its owner when root has written it for another user's node", (file.stat().st_uid, file.stat().st_gid), (65534, 65534))
+
+
+SCENES = [
+    single("first_sign_in", first_sign_in), single("forms", forms), single("limits", limits), single("passwords", passwords),
+    single("confinement", confinement, "iproute2"), single("silent_name_server", silent_name_server, "iproute2"),
+]  # fmt: skip

@@ -141,7 +141,7 @@ private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperation
     func invite(uses: Int, lifetime: Duration, for purpose: InvitePurpose?) -> String { "potluck1sample" }
     func invites() -> [InviteUsageView] { [] }
     func revoke(_ words: [String]) throws -> [InviteUsageView] { throw absent }
-    func join(_ peer: String) throws -> JoinResult { throw absent }
+    func join(_ peer: String, isFromWebsite: Bool) throws -> JoinResult { throw absent }
     func publish(_ draft: NetworkStatement) throws { throw absent }
     func leave(within: Duration) throws -> HandoverProgress { throw absent }
     func deny(_ denial: DenyRule, for reason: DenialReason) throws { throw absent }
