@@ -21,14 +21,6 @@ public struct Terms: Equatable, Sendable {
             copies: copies ?? earlier.copies, list: list ?? earlier.list, expires: expires ?? earlier.expires,
             budget: budget ?? earlier.budget)
     }
-
-    /// For the same file, posted again by the same owner. Links that were given away must not end sooner, so the later
-    /// expiry counts.
-    public func repeating(_ earlier: Terms) -> Terms {
-        var terms = continuing(earlier)
-        terms.expires = expires.flatMap { new in earlier.expires.map { max(new, $0) } }
-        return terms
-    }
 }
 
 extension PermittedHolders {

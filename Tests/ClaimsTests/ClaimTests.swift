@@ -43,19 +43,6 @@ import Testing
         #expect(open?.audience == .network && open?.replicas == 3 && open?.name == "b")
     }
 
-    @Test func `posting again never shortens a link, and keeps what is not stated`() {
-        let ends: [(before: WallTime?, now: WallTime?, after: WallTime?)] = [
-            (nil, soon, nil), (soon, nil, nil), (soon, later, later), (later, soon, later), (nil, nil, nil),
-        ]
-        for end in ends {
-            let earlier = Terms(copies: 5, list: [friend], expires: end.before)
-            #expect(Terms(expires: end.now).repeating(earlier) == Terms(copies: 5, list: [friend], expires: end.after))
-        }
-        #expect(
-            Terms(copies: 2, list: [other]).repeating(Terms(copies: 5, list: [friend]))
-                == Terms(copies: 2, list: [other]))
-    }
-
     @Test func `a correction keeps all terms`() {
         let terms = Terms(copies: 1, list: [friend], expires: soon, budget: .gigabytes(1))
         #expect(Terms().continuing(terms) == terms)

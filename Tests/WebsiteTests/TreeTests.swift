@@ -1,3 +1,4 @@
+import Catalogue
 import Library
 import Operations
 import Primitives
@@ -106,6 +107,62 @@ struct TreeTests {
         #expect(try await links(at: "/paul/") == ["a/", "%3Ci%3E%3A%22", "a.b", "a0"])
         #expect(try await links(at: "/paul/./a//") == ["../", "y/", "x", "%CC%81"])
         #expect(try await !paul.page("/paul/").text.contains("<i>"))
+    }
+
+    @Test(arguments: [
+        ("2.0/notes.txt", "2.0"), ("2.0", "2.0/notes.txt"), ("a/b/c/d", "a/b"), ("a/b", "a/b/c/d"),
+    ])
+    func `refuses a file at a folder's name, and a folder at a file's`(first: String, second: String) async throws {
+        #expect(try await paul.put("/paul/" + first, "first").status == .created)
+        #expect(try await paul.put("/paul/" + second, "second").status == .conflict)
+        var request = PostRequest(name: "x", mediaType: "text/plain", length: ByteCount(6))
+        (request.account, request.stableName) = ("paul", StableName(account: "paul", name: second))
+        await #expect(throws: AdminError.self) { try await site.library.post([(request, Array("second".utf8))]) }
+        #expect(site.node.catalogue().postedCount == 1)
+
+        let file = try await stage("second")
+        await #expect(throws: AdminError.self) {
+            try await site.website.assign(StableNameRequest(name: "paul/" + second, file: file))
+        }
+        var tree = TreeChange(try TreeFolder(checking: "paul/"))
+        tree.files = [second: file]
+        await #expect(throws: AdminError.self) { try await site.website.perform(tree) }
+        #expect(
+            try await paul.request("DELETE", "/paul/" + first, [], ["Potluck-Token": paul.token]).status == .noContent)
+        #expect(try await paul.put("/paul/" + second, "second").status == .created)
+    }
+
+    @Test func `lets a file and a folder change places only if the earlier one is deleted`() async throws {
+        let file = try await stage("one")
+        await #expect(throws: AdminError.self) { try await change(["a": file, "a/b": file]) }
+        await #expect(throws: AdminError.self) { try await change(["feed.xml/b": file]) }
+        try await change(["a": file])
+        await #expect(throws: AdminError.self) { try await change(["a": file, "a/b": file]) }
+        try await change(["a/b": file])
+        #expect(try await links(at: "/paul/") == ["a/"])
+        await #expect(throws: AdminError.self) { try await change(["a": file, "a/b": file]) }
+        try await change(["a": file])
+        #expect(try await links(at: "/paul/") == ["a"])
+    }
+
+    @Test func `refuses an upload with the name of a folder or a collection`() async throws {
+        try await paul.put("/paul/2.0/notes.txt", "notes")
+        try await paul.submit("/-/feeds", ["title": "Night", "kind": "show"])
+        for name in ["2.0", "night"] {
+            #expect(try await paul.createUpload(name, length: 4).status == .conflict)
+            #expect(try await paul.submitParts("/-/files", file: (name, [1, 2, 3])).status == .conflict)
+        }
+        #expect(site.library.records.publications.all.isEmpty)
+    }
+
+    @Test(arguments: [true, false]) func `links to each public name below the account`(hasFolder: Bool) async throws {
+        if hasFolder { try await paul.put("/paul/1.0/app.zip", "app") }
+        let names = (100..<160).map { "\($0).zip" }
+        for name in names + ["gone.zip"] { try await paul.put("/paul/" + name, name) }
+        try await paul.submit(paul.publish("gone.zip", "later").page + "/withdraw")
+        try await paul.publish("draft.zip", "draft", ["audience": "draft"])
+        let page = try await site.visitor.page("/paul/").text
+        #expect(page.matches(of: #/href="/paul/([^"]+\.zip)"/#).map { String($0.1) } == names)
     }
 
     @Test func `counts against the account's disk`() async throws {

@@ -148,13 +148,6 @@ struct UnpublishedTests {
         #expect(try await shows("one.txt") + shows("one.mp3") == [false, false, true, true])
     }
 
-    @Test func `the documents of a cancelled episode become drafts`() async throws {
-        let episode = try await olga.publish("one.mp3", "sound", ["date": "2090-01-01T10:00"])
-        for name in ["one.vtt", "one.txt"] { try await olga.publish(name, name) }
-        try await olga.submit(episode.page + "/withdraw")
-        #expect(site.website.library.records.publications.all.filter(\.isDocument).map(\.hold) == [.draft, .draft])
-    }
-
     @Test(arguments: [["audience": "private"], ["audience": "draft"], ["date": "2090-01-01T10:00"]])
     func `an old tab does not publish an episode again`(hiding: [String: String]) async throws {
         let episode = try await olga.publish("one.mp3", "sound")

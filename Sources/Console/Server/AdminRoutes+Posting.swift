@@ -92,7 +92,10 @@ extension AdminRoutes {
             replicas: try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit),
             audience: try query.optionalText("to").map { try reading.audience(named: $0) }, expires: expires,
             isReplacing: try query.optionalInteger("replace", in: 0...1) == 1)
-        question.account = try query.optionalText("for").map { try StableName.account(named: $0) }
+        question.stableName = try query.optionalText("as").map { try StableName(checking: $0) }
+        question.isCorrection = try query.optionalInteger("correction", in: 0...1) == 1
+        question.account =
+            try question.stableName?.account ?? query.optionalText("for").map { try StableName.account(named: $0) }
         question.budget = try query.optionalInteger("budget", in: 0...Int.max).map { ByteCount($0) }
         return question
     }

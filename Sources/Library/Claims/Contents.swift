@@ -46,6 +46,12 @@ final class Contents: Sendable {
         privateLinks.values.filter { $0.content == content }.sorted { $0.file < $1.file }
     }
 
+    /// All IDs of a file's content: the one without a key, and then those of its private links.
+    func files(withContentOf file: FileID) -> [FileID] {
+        let content = privateLinks[file]?.content ?? file
+        return [content] + privateLinks(to: content).map(\.file)
+    }
+
     /// The ID by which the operator has denied this file's content.
     func denial(of file: FileID) -> FileID? {
         hasDenials.load(ordering: .acquiring) ? state.withLock { $0.denied[file] } : nil

@@ -33,14 +33,9 @@ extension Library {
     public func confinePrivateFiles() async throws {
         guard let circle = try await database.perform({ try EarlierCircle(in: $0) }) else { return }
         try await transact { [files = Array(privateLinks.keys)] change in
-            for var claim in try files.flatMap(change.liveClaims)
+            for claim in try files.flatMap(change.liveClaims)
             where claim.terms.list == nil && claim.since.milliseconds <= circle.leftAt {
-                claim.terms.list = circle.nodes
-                if claim.kind == .publication {
-                    change.records.publications[claim.key]?.list = circle.nodes
-                } else {
-                    try change.save(claim)
-                }
+                try change.limit(claim, to: Terms(list: circle.nodes).continuing(claim.terms))
             }
         }
         try await database.perform { try EarlierCircle.remove(from: $0) }

@@ -28,6 +28,7 @@ extension Library {
         async throws -> Value
     {
         let host = try node.host
+        try await adoptReturned()
         for arrival in arrivals {
             try refuseIfDenied(arrival.file.digests.fileID)
             if let link = arrival.link { contents.add(link) }

@@ -38,7 +38,7 @@ extension Library: PublishingOperations {
                 request.endsEverything
                 ? [HeldWithdrawal(ofAllClaimsOn: file, at: now)] : meant.map { HeldWithdrawal(of: $0, at: now) }
             change.markedFiles = [file]
-            // An episode takes its image and its replaced files with it.
+            // An episode takes its documents, its image and its replaced files with it.
             let others = change.records.publications.changes.compactMap { $0.old?.claim }.filter {
                 $0.file != file && $0.isLive(at: now)
             }
@@ -79,7 +79,7 @@ extension Library: PublishingOperations {
             for (file, request) in zip(files, upload.requests) { posts.append(try await plan(request, of: file)) }
             return try await admit(posts.map(\.arrival)) { [posts] change in
                 try posts.map { post in
-                    guard !post.isRepair else { return (link: post.arrival.claim, others: [Claim](), post: post) }
+                    guard post.makesLink else { return (link: post.arrival.claim, others: [Claim](), post: post) }
                     for old in post.replaced { try change.withdraw(old) }
                     let (link, others) = try change.add(link: post.arrival.claim, isReplacing: post.isReplacing)
                     return (link: link, others: Array(others.prefix(Self.namedLimit)), post: post)
@@ -96,7 +96,8 @@ extension Library: PublishingOperations {
             if let claims = store.readIndex({ $0.detailed[link.file] }), claims.soleOwner(at: now()) == nil {
                 posted.budgetID = link.file.id(for: claims.budgetOwner(of: link, at: now()))
             }
-            posted.repaired = post.isRepair ? ClaimView(link, records, snapshot) : nil
+            posted.heldBack = post.heldBack.map { ClaimView($0, records, snapshot) }
+            posted.isRepair = post.isRepair
             posted.otherClaims = others.map { ClaimView($0, records, snapshot) }
             let files = Set(post.replaced.map(\.file)).sorted()
             posted.replacedFiles = files.filter { !$0.isPrivate } + files.filter(\.isPrivate)
@@ -109,27 +110,54 @@ extension Library: PublishingOperations {
         let isReplacing: Bool
         /// The links that a new private one takes the place of.
         var replaced: [Claim] = []
-        /// Whether it only brings back the bytes for the arrival's claim, which exists.
+        /// The earlier claim whose narrower audience the file keeps.
+        var heldBack: Claim?
+        /// Whether the bytes of that claim were lost.
         var isRepair = false
+
+        var makesLink: Bool { arrival.claim != heldBack }
     }
 
-    /// The operator is told to post a lost file again, and may not know that it was private, a draft or for a list. That
-    /// must not make it public.
-    private func repair(with file: IngestedFile) async throws -> LinkPost? {
-        let (content, snapshot) = (file.digests.fileID, try await node.recent())
-        for link in [nil] + contents.privateLinks(to: content).map(Optional.some) {
-            let id = link?.file ?? content
-            guard snapshot.posting(here: id) != nil, link == nil || !snapshot.isWhole(here: id) else { continue }
-            let claims = try await liveClaims(on: id)
-            // The operator's own link keeps its list anyway.
-            let isOpen = claims.contains {
-                $0.kind == .link && $0.owner == .nodeOperator || !$0.isUnreleased && $0.terms.list == nil
-            }
-            guard link != nil || !isOpen else { return nil }
-            guard !snapshot.isWhole(here: id), let claim = claims.first else { continue }
-            return LinkPost(arrival: Arrival(file: file, link: link, claim: claim), isReplacing: false, isRepair: true)
+    /// The post that only renews the bytes of an earlier claim, if the operator's link would widen that one's audience.
+    private func renewal(by link: Claim, of file: IngestedFile) async throws -> LinkPost? {
+        let snapshot = try await node.recent()
+        let files = contents.files(withContentOf: link.file)
+        guard files.contains(where: { snapshot.posting(here: $0) != nil }) else { return nil }
+        let claims = try await database.perform { try $0.claims(onEach: files) }.joined().sorted { $0.since < $1.since }
+        let lost = Set(files.filter { !snapshot.isWhole(here: $0) })
+        return claims.claim(widenedBy: link, lost: lost, at: now()).map {
+            LinkPost(
+                arrival: Arrival(file: file, link: privateLinks[$0.file], claim: $0), isReplacing: false, heldBack: $0,
+                isRepair: lost.contains($0.file))
         }
-        return nil
+    }
+
+    /// The link waits for its stable name. If that is going to be refused, so is the link, and if the file has that name
+    /// already, the link is no wider.
+    private func post(_ link: Claim, of file: IngestedFile, for name: StableName, _ request: PostRequest) async throws
+        -> LinkPost
+    {
+        var earlier: Claim?
+        if request.isCorrection, !name.isPath {
+            _ = try records.corrected(by: name)
+        } else {
+            try await checkPath(of: name)
+            earlier =
+                name.isPath
+                ? try await liveClaims(on: link.file).first { $0.owner == link.owner && $0.key == name.name }
+                : try records.publication(of: contents.files(withContentOf: link.file), named: name, at: now()).map {
+                    // What it gets from its episode must not become its own.
+                    var claim = $0.claim
+                    claim.terms = $0.terms
+                    return claim
+                }
+        }
+        var claim = earlier.map { link.sentAgain(after: $0, replacingTerms: request.isReplacing) } ?? link
+        let hidden = earlier.flatMap { $0.kind == .publication && $0.audience.isHidden ? $0 : nil }
+        claim.isUnreleased = hidden != nil
+        return LinkPost(
+            arrival: Arrival(file: file, link: privateLinks[claim.file], claim: claim),
+            isReplacing: request.isReplacing, heldBack: hidden)
     }
 
     private func plan(_ request: PostRequest, of file: IngestedFile) async throws -> LinkPost {
@@ -143,7 +171,10 @@ extension Library: PublishingOperations {
             ),
             since: now())
         guard request.isPrivate else {
-            if !request.isReplacing, request.account == nil, let repair = try await repair(with: file) { return repair }
+            if let name = request.stableName { return try await post(claim, of: file, for: name, request) }
+            if !request.isReplacing, request.account == nil, let renewal = try await renewal(by: claim, of: file) {
+                return renewal
+            }
             return LinkPost(arrival: Arrival(file: file, link: nil, claim: claim), isReplacing: request.isReplacing)
         }
         var earlier: [Claim] = []
@@ -154,9 +185,9 @@ extension Library: PublishingOperations {
         let link = known ?? PrivateLink(withNewKeyTo: content)
         claim.file = link.file
         var postedAt: WallTime?
-        if request.isReplacing, let old = earlier.first {
+        if known == nil, let old = earlier.first {
             claim.terms = claim.terms.continuing(old.terms)
-            postedAt = try await node.current().dateOfConfinement(of: old.file)
+            if request.isReplacing { postedAt = try await node.current().dateOfConfinement(of: old.file) }
         }
         return LinkPost(
             arrival: Arrival(file: file, link: link, claim: claim, postedAt: postedAt), isReplacing: false,
@@ -177,7 +208,7 @@ extension Transaction {
         // The operator makes an account's link too, and shares the plain one with it.
         link.namesOwner = all.filter { $0.owner != .nodeOperator }.linksMustName(link.owner)
         if let first = siblings.min(by: { $0.since < $1.since }) {
-            let terms = isReplacing ? link.terms : link.terms.repeating(first.terms)
+            let terms = link.sentAgain(after: first, replacingTerms: isReplacing).terms
             link.since = isReplacing ? first.since + .milliseconds(-1) : max(link.since, first.since + .milliseconds(1))
             if !isReplacing, let same = siblings.first(where: { $0.key == link.key }) { link = same }
             link.terms = terms

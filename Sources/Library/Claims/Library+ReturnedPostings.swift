@@ -11,14 +11,20 @@ extension Library {
     }
 
     /// A posting with a name that no claim has belongs to a claim that the backup lacks. It becomes the operator's link, so
-    /// that the file outlasts the claims from the backup.
+    /// that the file outlasts the claims from the backup. Those take over its list and its expiry, since the file's next
+    /// posting would otherwise lift these.
     func adoptReturned() async throws {
         let files = reconciler.returnedPostings.withLock { $0 }
         guard !files.isEmpty else { return }
         let postings = try await files.keys.sorted().compactMap(node.host.catalogue().posting(here:))
         try await transact { [store] change in
-            for posting in postings
-            where store.lacksClaim(for: posting, among: try change.database.claims(on: posting.file)) {
+            for posting in postings where !store.hasChangedSinceStart(posting.file) {
+                for claim in try change.liveClaims(on: posting.file) {
+                    try change.limit(claim, to: claim.terms(within: posting.audience.list, until: posting.expires))
+                }
+                guard store.lacksClaim(for: posting, among: try change.database.claims(on: posting.file)) else {
+                    continue
+                }
                 try change.save(Claim(operatorsLinkTo: posting))
             }
         }

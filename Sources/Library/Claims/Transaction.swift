@@ -30,6 +30,16 @@ struct Transaction {
         changedFiles.insert(claim.file)
     }
 
+    /// Changes the list and the expiry of a claim, which a publication has in its record.
+    mutating func limit(_ claim: Claim, to terms: Terms) throws {
+        guard terms != claim.terms else { return }
+        var limited = claim
+        limited.terms = terms
+        guard claim.kind == .publication else { return try save(limited) }
+        records.publications[claim.key]?.list = terms.list
+        if terms.expires != claim.terms.expires { records.publications[claim.key]?.endsAt = terms.expires }
+    }
+
     /// Unlike `withdraw`, leaves no trace.
     mutating func remove(_ claim: Claim) throws {
         try removeClaim(on: claim.file, by: claim.owner, claim.kind, key: claim.key)
@@ -59,6 +69,7 @@ struct Transaction {
     /// Called once, at the end.
     mutating func writeRecords() throws {
         records.letCompanionsFollow()
+        records.letCompanionsExpire(at: now)
         records.releaseImagesWithTheirEpisodes()
         for (old, new) in records.publications.changes where old?.claim != new?.claim {
             if let old { try remove(old.claim) }

@@ -84,6 +84,16 @@ public struct MemberShelf: Sendable {
         }
     }
 
+    /// Those that lead to a file now.
+    public func stableNames() async throws -> Set<String> {
+        try await read(atMost: NetworkNames.readLimits.page) { index, _ in
+            let names = try all(.stableName, in: index, limit: Publication.limit + Publication.withdrawnLimit) {
+                (try? usable(NamedEntry(wireBytes: $1).content)) == nil ? nil : $0
+            }
+            return Set(names.compactMap(\.self))
+        }
+    }
+
     // MARK: Pages
 
     /// Like `TreeReader.entries`. A source has none, since the index lacks most of its files.

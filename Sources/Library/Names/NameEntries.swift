@@ -195,7 +195,7 @@ struct ItemEntry: Codable {
         (self.link, image, type, length) = (link, LinkEntry(item.image), own.shownType, own.length)
         (title, summary, collection, originalName) = (own.title, own.summary, own.collection, own.originalName)
         (feedChoice, episode, seconds) = (own.feedChoice, own.episode, own.duration)
-        (postedAt, date, endsAt) = (own.postedAt.milliseconds, own.date?.milliseconds, own.endsAt)
+        (postedAt, date, endsAt) = (own.postedAt.milliseconds, own.date?.milliseconds, own.expires)
         episode?.importedAs = nil
         episode?.receipt = nil
         episode?.statedSeconds = nil

@@ -96,7 +96,9 @@ public struct OwnNames: Sendable {
         var entry = NamedEntry(NamedContent(file, isBlocked: isDenied(publication.file)))
         guard entry.content.file != nil else { return entry }
         (entry.name, entry.content.namesOwner) = (publication.name, publication.namesAccount == true)
-        (entry.content.modified, entry.content.expires) = (publication.postedAt.milliseconds / 1000, publication.endsAt)
+        (entry.content.modified, entry.content.expires) = (
+            publication.postedAt.milliseconds / 1000, publication.expires
+        )
         entry.isReturned =
             records.namedFile(publication).since(ifPostedAt: snapshot.posting(here: publication.file)?.postedAt) != nil
         return entry

@@ -12,11 +12,12 @@ extension Library {
         let (title, summary) = try (
             PublishedText.title(request.title ?? ""), PublishedText.description(request.description ?? "")
         )
-        if request.isCorrection == true, !name.isPath { try await checkCorrection(of: name, by: request.file) }
-        let replacesTerms = request.replacesTerms == true
+        let (replacesTerms, files) = (request.replacesTerms == true, contents.files(withContentOf: request.file))
         let added = try await transact(changingPaths: name.isPath) { change -> Publication? in
             let link = try change.takeLink(to: request.file, for: name.account)
-            guard link.isForEverybody else {
+            let isCorrection = request.isCorrection == true
+            let earlier = isCorrection ? nil : try change.records.publication(of: files, named: name, at: change.now)
+            guard !link.audience.isHidden || earlier?.audience.isHidden == true else {
                 throw AdminError(
                     .conflict,
                     "This file is posted only for some people or nodes, and a stable name would show it to all; "
@@ -26,14 +27,17 @@ extension Library {
                 try self.place(link, at: name, replacingTerms: replacesTerms, snapshot, in: &change)
                 return nil
             }
-            let old = request.isCorrection == true ? try change.records.corrected(by: name) : nil
+            let old = isCorrection ? try change.records.corrected(by: name) : nil
             var new = Publication(
                 of: link, length: file.length, by: name.account,
                 named: old?.name(forFileCalled: link.postedName) ?? name.name,
                 role: .listed, at: change.now)
             (new.title, new.summary) = (title, summary)
             change.records.note(originalName: link.postedName, in: &new)
-            guard let old else { return try change.records.add(new, replacingTerms: replacesTerms) }
+            guard let old else {
+                try change.paths(of: name.account).check(adding: name.name)
+                return try change.records.add(new, withContent: files, replacingTerms: replacesTerms, at: change.now)
+            }
             if !replacesTerms { new.terms = new.terms.continuing(old.terms) }
             return try change.records.replaceFile(of: old.id, with: new)
         }
@@ -44,32 +48,17 @@ extension Library {
         }
     }
 
-    /// A refused correction may be meant for a draft, so the link by which it has just come in ends.
-    private func checkCorrection(of name: StableName, by file: FileID) async throws {
-        do {
-            _ = try records.corrected(by: name)
-        } catch {
-            try await transact { change in
-                for link in try change.liveClaims(on: file)
-                where link.kind == .link && link.owner.account == name.account
-                    && change.now - link.since < .seconds(600)
-                {
-                    try change.remove(link)
-                }
-            }
-            throw error
-        }
-    }
-
     /// Gives a file that was posted on the command line its pages and statistics.
     public func adopt(_ id: FileID, into account: String) async throws -> Publication {
         let (posting, _) = try await keptFile(id, for: account)
         return try await transact { change in
             let link = try change.takeLink(to: id, for: account)
-            return try change.records.add(
-                Publication(
-                    of: link, length: posting.length, by: account, named: link.postedName,
-                    role: link.isForEverybody ? .listed : .unlisted, at: posting.postedAt))
+            try change.paths(of: account).check(adding: link.postedName)
+            var new = Publication(
+                of: link, length: posting.length, by: account, named: link.postedName,
+                role: link.file.isPrivate || link.terms.list != nil ? .unlisted : .listed, at: posting.postedAt)
+            new.schedule(asDraft: link.isUnreleased, at: change.now)
+            return try change.records.add(new, withContent: [id], at: change.now)
         }
     }
 
@@ -112,7 +101,7 @@ extension Transaction {
         let own = live.filter { $0.kind == .link && $0.owner.account == account }.sorted { $0.since > $1.since }
         func isLoose(_ claim: Claim) -> Bool { claim.kind == .link && records.accounts[claim.owner.name ?? ""] == nil }
         let links = own.isEmpty ? live.filter(isLoose) : own
-        guard var claim = links.first ?? live.first(where: \.isForEverybody) ?? live.first else {
+        guard var claim = links.first ?? live.first(where: { !$0.audience.isHidden }) ?? live.first else {
             throw AdminError.notPosted
         }
         for link in links { try remove(link) }
@@ -123,10 +112,6 @@ extension Transaction {
         claim.namesOwner = live.filter { !isLoose($0) }.linksMustName(claim.owner)
         return claim
     }
-}
-
-extension Claim {
-    fileprivate var isForEverybody: Bool { !file.isPrivate && terms.list == nil && !isUnreleased }
 }
 
 extension AdminError {

@@ -55,13 +55,19 @@ extension Library {
             let link = options.isPrivate ? PrivateLink(withNewKeyTo: hashed.digests.fileID) : nil
             var new = try await publication(of: link?.file ?? hashed.digests.fileID, file, for: account, with: options)
             adjust(&new)
+            let files = contents.files(withContentOf: hashed.digests.fileID)
             var claim = new.claim
-            if let old = options.replaces.flatMap({ records.publications[$0] }), old.role == new.role {
+            if options.replaces == nil {
+                // The bytes must not be posted for a wider audience even for a moment.
+                claim = try records.resolving(new, withContent: files, at: now()).claim
+                if claim.file.isPrivate { (new.file, new.role) = (claim.file, new.role == .image ? .image : .unlisted) }
+            } else if let old = options.replaces.flatMap({ records.publications[$0] }), old.role == new.role {
                 claim.isUnreleased = claim.isUnreleased || old.isUnreleased
             }
             let hasCopies = try await node.current().posting(here: new.file)?.replicas ?? 0 > 0
-            let publication = try await admit([Arrival(file: hashed, link: link, claim: claim)]) { [new] change in
-                try change.add(new, replacing: options.replaces, finishing: upload)
+            let arrival = Arrival(file: hashed, link: privateLinks[claim.file] ?? link, claim: claim)
+            let publication = try await admit([arrival]) { [new] change in
+                try change.add(new, withContent: files, replacing: options.replaces, finishing: upload)
             }
             if !hasCopies, try new.copies ?? node.host.usualCopies > 0 {
                 allowances.prepay(exchange(&unused, with: .zero), for: account)
@@ -138,13 +144,15 @@ extension Library {
 }
 
 extension Transaction {
-    fileprivate mutating func add(_ new: Publication, replacing old: String?, finishing upload: Upload?) throws
-        -> Publication
-    {
+    fileprivate mutating func add(
+        _ new: Publication, withContent files: [FileID], replacing old: String?, finishing upload: Upload?
+    ) throws -> Publication {
         _ = try records.account(named: new.account)
+        if old == nil, new.role != .image { try paths(of: new.account).check(adding: new.name) }
         var new = new
         new.namesAccount = try database.claims(on: new.file).linksMustName(.account(new.account)) ? true : nil
-        let publication = try old.map { try records.replaceFile(of: $0, with: new) } ?? records.add(new)
+        let publication =
+            try old.map { try records.replaceFile(of: $0, with: new) } ?? records.add(new, withContent: files, at: now)
         if let upload { records.finish(upload, as: publication) }
         return publication
     }

@@ -58,6 +58,8 @@ public struct Publication: StoredRecord {
     var namesAccount: Bool?
     /// When the account wants the publication to end. The posting may last longer, for another publication.
     public var endsAt: WallTime?
+    /// For a document, an image or an attachment: when the last episode that needs it expires.
+    var endsWithEpisode: WallTime?
     /// How many copies the account has asked for; nil for the number in the settings.
     public var copies: Int?
     /// See `Terms`.
@@ -116,8 +118,12 @@ public struct Publication: StoredRecord {
             since: postedAt)
         (claim.postedName, claim.namesOwner) = (postedName ?? name, namesAccount == true)
         (claim.isUnreleased, claim.isWithdrawn) = (isUnreleased, isWithdrawn)
+        claim.terms.expires = expires
         return claim
     }
+
+    /// By its own terms, or with its episode.
+    public var expires: WallTime? { endsWithEpisode.map { min($0, endsAt ?? $0) } ?? endsAt }
 
     var isUnreleased: Bool { hold != nil || isOfDraft == true }
     public var key: String { id }

@@ -35,6 +35,21 @@ public struct Companions {
         return namesakes.min { distance($0) < distance($1) }
     }
 
+    /// The documents that end with an episode. Each has its own episode first, and then the namesakes of that which lack
+    /// such a document: the same talk as a video, or a better recording.
+    static func dependents(among all: [Publication]) -> [(document: Publication, episodes: [Publication])] {
+        let companions = Companions(among: all)
+        let pairs = all.compactMap { document in companions.episode(of: document).map { (document, $0) } }
+        let served = Set(pairs.map { [$1.id, $0.name] })
+        return pairs.filter { $0.depends(on: $1) }.map { document, episode in
+            let namesakes = stems(of: document).lazy.compactMap { companions.episodes[$0] }.first ?? []
+            let heirs = namesakes.filter {
+                ($0.name != episode.name || $0.postedAt > episode.postedAt) && !served.contains([$0.id, document.name])
+            }
+            return (document, [episode] + heirs.sorted { ($0.postedAt, $0.id) > ($1.postedAt, $1.id) })
+        }
+    }
+
     fileprivate static func byStem(_ all: some Sequence<Publication>) -> [[String?]: [Publication]] {
         all.reduce(into: [:]) { for stem in stems(of: $1) { $0[stem, default: []].append($1) } }
     }
@@ -81,17 +96,11 @@ extension Records {
             return others.filter { $0.isTranscript && listed.episode(of: $0) == nil }
         }
         for case (let old, let new?) in publications.changes where new.standsAlone {
-            if new.isEpisode, old == nil ? !new.isListed : new.isWithdrawn && old?.isWithdrawn == false {
-                for transcript in transcripts(of: new) { publications[transcript.id]?.follow(new) }
-            }
-            if let old, old.hold == .scheduled, new.isWithdrawn {
-                for companion in Self.companions(of: old, among: namesakes(of: old)) where companion.hold == .scheduled
-                {
-                    publications[companion.id]?.follow(new)
-                }
-            }
             guard !new.isWithdrawn else { continue }
             guard let old else {
+                if new.isEpisode, !new.isListed {
+                    for transcript in transcripts(of: new) { publications[transcript.id]?.follow(new) }
+                }
                 if !new.isListed { noteOwnDrafts(meeting: new, among: namesakes(of: new)) }
                 if new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new) {
                     publications[new.id]?.collection = episode.collection
@@ -132,14 +141,19 @@ extension Records {
 }
 
 extension Publication {
-    fileprivate var holdOfCompanions: Hold? { role == .listed && !isWithdrawn ? hold : .draft }
+    fileprivate var holdOfCompanions: Hold? { role == .listed ? hold : .draft }
 
     fileprivate func isHiddenByItself(beside episode: Publication) -> Bool {
         if role == .unlisted { return staysDraft == true }
         return hold == .draft && (episode.holdOfCompanions != .draft || staysDraft == true)
     }
 
-    fileprivate mutating func follow(_ episode: Publication) {
+    /// False if it has an audience of its own, or has come after the episode's end.
+    fileprivate func depends(on episode: Publication) -> Bool {
+        !isHiddenByItself(beside: episode) && (episode.isListed || !isListed) && postedAt < episode.endsAt ?? .latest
+    }
+
+    mutating func follow(_ episode: Publication) {
         (hold, date) = (role == .listed ? episode.holdOfCompanions : nil, episode.shownDate)
         collection = episode.collection
     }

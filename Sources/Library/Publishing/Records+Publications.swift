@@ -43,42 +43,19 @@ extension Records {
         id.flatMap { publications[$0] }?.link(in: snapshot)
     }
 
-    /// Adds a publication. If it is the same as the account's latest one of this name, that one is updated instead, so
-    /// that feeds do not list the file twice.
-    @discardableResult
-    public mutating func add(_ new: Publication, replacingTerms: Bool = false) throws(AdminError) -> Publication {
+    /// Adds a publication, or updates the one that it repeats; see `resolving`.
+    mutating func add(_ new: Publication, withContent files: [FileID], replacingTerms: Bool = false, at now: WallTime)
+        throws(AdminError) -> Publication
+    {
         try checkRoom(forDescription: new.summary + (new.episode?.extras ?? ""), by: new.account)
+        var new = try resolving(new, withContent: files, replacingTerms: replacingTerms, at: now)
+        guard publications[new.id] == nil else {
+            publications.save(new)
+            return new
+        }
         let own = index.byAccount[new.account] ?? []
-        let namesakes = own.filter {
-            $0.firstName ?? $0.name == new.name && $0.role == new.role && $0.replacedIn == nil
-        }
-        let latest = namesakes.first
-        // An episode can be in several collections.
-        let repeated = namesakes.prefix { $0.file == new.file && !$0.hasEnded(at: new.postedAt) }.first {
-            new.collection == nil || $0.collection == nil || $0.collection == new.collection
-        }
-        if var same = repeated, new.role != .image, new.episode?.guid == nil {
-            guard same.hold != nil || new.hold == nil else {
-                throw AdminError(
-                    .conflict,
-                    "This file is published already; change its date or its audience on its page, or upload it under another name."
-                )
-            }
-            if same.hold != nil {
-                same.date = new.date ?? same.date
-                same.schedule(asDraft: new.hold == .draft, at: new.postedAt)
-            }
-            if !new.title.isEmpty { same.title = new.title }
-            if !new.summary.isEmpty { same.summary = new.summary }
-            same.collection = new.collection ?? same.collection
-            same.terms = replacingTerms ? new.terms : new.terms.repeating(same.terms)
-            if replacingTerms { (same.postedName, same.mediaType) = (new.postedName, new.mediaType) }
-            same.hasLostName = nil
-            publications.save(same)
-            return same
-        }
+        let latest = own.first { $0.firstName ?? $0.name == new.name && $0.role == new.role && $0.replacedIn == nil }
         try checkRoomForPublication(by: new.account)
-        var new = new
         // The order of publications decides where a stable name leads, so it must survive a clock that goes back.
         if let latest { new.postedAt = max(new.postedAt, latest.postedAt + .milliseconds(2)) }
 
@@ -89,9 +66,11 @@ extension Records {
         return new
     }
 
-    /// Withdraws a publication with its replaced files, and its image and attachments unless these are used elsewhere.
+    /// Withdraws a publication with its replaced files. Its documents, image and attachments end too, unless these are
+    /// used elsewhere.
     public mutating func withdraw(_ id: String) {
         guard var publication = publications[id], !publication.isWithdrawn else { return }
+        endCompanions(of: publication)
         (publication.isWithdrawn, publication.summary) = (true, "")
         publication.episode?.extras = nil
         publications.save(publication)

@@ -59,12 +59,12 @@ extension Records {
     public func corrected(by name: StableName) throws(AdminError) -> Publication {
         guard
             !(index.byAccount[name.account] ?? []).contains(where: {
-                $0.hold != nil && !$0.isWithdrawn && $0.firstName ?? $0.name == name.name
+                !$0.isListed && $0.standsAlone && !$0.isWithdrawn && $0.firstName ?? $0.name == name.name
             })
         else {
             throw AdminError(
                 .conflict,
-                "A draft or a scheduled episode has this name; replace the file on the page of the one that you mean.")
+                "An episode that is not public has this name; replace the file on the page of the one that you mean.")
         }
         guard let old = index.byName[name], !old.isWithdrawn else { throw name.nothingToCorrect }
         return old

@@ -44,10 +44,14 @@ extension Library {
         }
         defer { allowances.giveBack(unused, to: name) }
         let ids = try await receive(upload) { files in
+            let unpublished = (records.index.byAccount[name] ?? []).filter { !$0.isWithdrawn && $0.audience.isHidden }
+            let hidden = Set(unpublished.map { privateLinks[$0.file]?.content ?? $0.file })
             let arrivals = zip(files, requests).map { file, request in
-                let claim = Claim(
+                var claim = Claim(
                     on: file.digests.fileID, by: .account(name), .path, key: "", name: request.name,
                     mediaType: request.mediaType, terms: Terms(copies: request.replicas), since: now())
+                // Its path may be refused, so members learn nothing yet of a file that the account holds back.
+                claim.isUnreleased = hidden.contains(claim.file)
                 return Arrival(file: file, link: nil, claim: claim)
             }
             try await admit(arrivals) { try $0.stage(arrivals, for: name, until: $0.now + Self.stagingTime) }
@@ -78,8 +82,8 @@ extension Library {
         }
         let tree = try TreeChange(name, leadingTo: link.file)
         var claim = link.at(path: tree.folder.path, of: name.account)
-        if !replacingTerms, let same = try change.liveClaim(on: link.file, at: claim.key, of: name.account) {
-            claim.terms = claim.terms.repeating(same.terms)
+        if let same = try change.liveClaim(on: link.file, at: claim.key, of: name.account) {
+            claim = claim.sentAgain(after: same, replacingTerms: replacingTerms)
         }
         try change.save(claim)
         // A path leaves no trace when it ends, but its link was given out and must not pass to somebody else.
@@ -101,6 +105,13 @@ extension Library {
                         == .blocked
             }.map(\.path))
         let wanted = tree.files.filter { !same.contains($0.key) }
+        let (replaced, unlisted) = (
+            before.filter { wanted[$0.path] != nil }, before.filter { tree.files[$0.path] == nil }
+        )
+        try change.paths(of: name).check(
+            adding: Set(wanted.keys), keeping: before.filter { !tree.deletes || tree.files[$0.path] != nil },
+            ending: tree.deletes ? Set(unlisted.map(\.path)) : [])
+        let published = try publications(repeatedBy: wanted, of: name, change.records, at: now)
         var view = TreeView(link: "\(snapshot.siteURL(of: name))/\(TreePath.encoded("\(tree.folder)"))/")
         view.remark = snapshot.remark(onName: name)
         view.isHeld = change.heldWithdrawals == nil ? nil : true
@@ -112,9 +123,6 @@ extension Library {
         guard view.missing.isEmpty else { return view }
 
         let new = wanted.map { TreeFile(path: $0, file: $1, length: snapshot.posting(here: $1)?.length ?? .zero) }
-        let (replaced, unlisted) = (
-            before.filter { wanted[$0.path] != nil }, before.filter { tree.files[$0.path] == nil }
-        )
         (view.added, view.changed, view.unchanged) = (new.count - replaced.count, replaced.count, same.count)
         (view.deleted, view.others) = tree.deletes ? (unlisted.count, 0) : (0, unlisted.count)
         var summary = change.records.trees[name] ?? TreeSummary(account: name)
@@ -131,7 +139,7 @@ extension Library {
                 of: name, adding: new, ending: replaced + (tree.deletes ? unlisted : []),
                 keptUntil: tree.keeps == .zero ? now : max(now, checkedTimes().latest) + tree.keeps,
                 at: now)
-            try change.claim(new, of: name, like: sent)
+            try change.claim(new, of: name, like: sent, after: published)
             change.records.trees[name]?.changes += 1
             // Their claims stay for as long as their files are kept.
             if tree.deletes { CopiesAtMirrors.current?.note(ended: unlisted.map { "\(name)/\($0.path)" }) }
@@ -153,6 +161,30 @@ extension Library {
             change.records.publications[publication.id]?.hasLostName = true
         }
         return view
+    }
+
+    /// By path, the claims of the publications with the same name and content. A path is public, so none may be hidden.
+    private func publications(
+        repeatedBy files: [String: FileID], of account: String, _ records: Records, at now: WallTime
+    )
+        throws -> [String: Claim]
+    {
+        var claims: [String: Claim] = [:]
+        for path in Set((records.index.byAccount[account] ?? []).flatMap { [$0.firstName ?? $0.name, $0.name] })
+            .sorted()
+        {
+            guard let file = files[path], case let name = StableName(account: account, name: path),
+                let earlier = try records.publication(of: contents.files(withContentOf: file), named: name, at: now)
+            else { continue }
+            guard !earlier.audience.isHidden else {
+                throw AdminError(
+                    .conflict,
+                    "“\(name.description.excerpt)” is not public, and this folder would show it to all; publish it on "
+                        + "its page, or take it out of the folder.")
+            }
+            claims[path] = earlier.claim
+        }
+        return claims
     }
 
     private func checkRoom(of account: Account, forRecords count: Int, _ records: Records, _ snapshot: NodeSnapshot)

@@ -21,21 +21,27 @@ extension Transaction {
         records.trees.save(summary)
     }
 
+    func paths(of account: String) -> PathCheck { PathCheck(of: account, records, in: database, at: now) }
+
     func liveClaim(on file: FileID, at path: String, of account: String) throws -> Claim? {
         try database.claim(on: file, by: .account(account), .path, key: path).flatMap { $0.isLive(at: now) ? $0 : nil }
     }
 
     /// Gives new paths their claims.
-    /// - Parameter sent: for each file, a claim that the account has already.
-    mutating func claim(_ paths: [TreeFile], of account: String, like sent: [FileID: Claim]) throws {
+    /// - Parameters:
+    ///   - sent: for each file, a claim that the account has already.
+    ///   - earlier: by path, the publications that have the same name and content.
+    mutating func claim(
+        _ paths: [TreeFile], of account: String, like sent: [FileID: Claim], after earlier: [String: Claim]
+    ) throws {
         for new in paths where try liveClaim(on: new.file, at: new.path, of: account) == nil {
             guard var claim = sent[new.file]?.at(path: new.path, of: account) else { continue }
-            claim.terms = Terms(copies: claim.terms.copies)
+            (claim.terms, claim.isUnreleased) = (Terms(copies: claim.terms.copies), false)
             // The path whose name the file came with goes on naming the posting.
             if claim.postedName != claim.name {
                 (claim.postedName, claim.mediaType, claim.since) = (claim.name, MediaType.of(name: claim.name), now)
             }
-            try save(claim)
+            try save(earlier[new.path].map { claim.sentAgain(after: $0) } ?? claim)
         }
     }
 

@@ -32,8 +32,10 @@ public struct PostedLink: Sendable {
     public var otherClaims: [ClaimView] = []
     /// The files with the same content to which the operator's links have ended.
     public var replacedFiles: [FileID] = []
-    /// Set if the post has made no link, and has only brought back the lost bytes of this claim.
-    public var repaired: ClaimView?
+    /// The earlier claim whose narrower audience the file keeps.
+    public var heldBack: ClaimView?
+    /// Whether the post has only brought back the lost bytes of that claim.
+    public var isRepair = false
 
     public init(_ posting: Posting) { (self.posting, expires, budgetID) = (posting, posting.expires, posting.file) }
 }
@@ -134,8 +136,9 @@ extension NodeSnapshot {
             kept: KeptPropertiesView(posting, beside: question), earlier: earlierPost(earlier, followedBy: posting))
         if let account = posted.account { view.link += "?by=\(account)" }
         view.otherClaims = posted.otherClaims.isEmpty ? nil : posted.otherClaims
-        if let claim = posted.repaired {
-            (view.link, view.repaired, view.isPrivate) = (claim.link, claim, posting.file.isPrivate ? true : nil)
+        if let claim = posted.heldBack {
+            (view.link, view.heldBack, view.isPrivate) = (claim.link, claim, posting.file.isPrivate ? true : nil)
+            view.repaired = posted.isRepair ? claim : nil
         }
         view.budget = facts.budgets[posted.budgetID]
         view.formats = formats(of: view.link)

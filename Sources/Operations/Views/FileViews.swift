@@ -194,7 +194,9 @@ public struct PostedView: Codable, Equatable, Sendable {
     /// Nil unless the file was posted here with a budget.
     public var budget: FileBudgetView?
     public var formats: FormatLinks?
-    /// Set if the file was lost, and is not public. The post has then only brought back its bytes, and `link` is the earlier one.
+    /// Set if the content was here already for a narrower audience, which it keeps. `link` is then the earlier one.
+    public var heldBack: ClaimView?
+    /// The same claim, if its file was lost, and the post has brought back its bytes.
     public var repaired: ClaimView?
 }
 
@@ -203,7 +205,7 @@ public struct PostedView: Codable, Equatable, Sendable {
 public struct KeptPropertiesView: Codable, Equatable, Sendable {
     public var name: String
     public var mediaType: String
-    /// The later expiry of the two posts; nil if one of them never expires.
+    /// The later expiry that the two posts have stated; nil if the earlier one never expires.
     public var expires: WallTime?
 
     /// Returns nil if the posting has all properties of the request.

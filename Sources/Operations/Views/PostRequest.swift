@@ -21,6 +21,10 @@ public struct PostRequest: Equatable, Sendable {
     public var isPrivate: Bool
     /// The account that the link is for, and that will give the file a stable name; nil for the operator.
     public var account: String?
+    /// The name that the account is going to give the file, if that is known.
+    public var stableName: StableName?
+    /// Whether the file is going to replace that name's present one.
+    public var isCorrection = false
     /// What all nodes together may send to the file's readers in a period; `ByteCount.max` lifts an earlier budget.
     public var budget: ByteCount?
 

@@ -51,6 +51,10 @@ extension Database {
         }
     }
 
+    public func treeFile(of account: String, at path: String) throws(StorageError) -> TreeFile? {
+        try read { try $0.treeFiles("account = ? AND path = ? AND ended = 0", [account, path]).first }
+    }
+
     /// The current files in a folder and below it, and the file whose path it is.
     public func treeFiles(of account: String, in folder: String) throws(StorageError) -> [TreeFile] {
         try read { database in

@@ -13,7 +13,9 @@ extension Visit {
         let (publication, snapshot) = (try ownPublication(), try await site.node.recent())
         let path = "/-/files/\(publication.id)"
         let withdrawal = Markup.section(
-            "Withdraw", "Its links stop working, and any copies on other nodes are deleted.",
+            "Withdraw",
+            "Its links stop working, and any copies on other nodes are deleted."
+                + (publication.isEpisode ? " Its transcript and other documents with its name are withdrawn too." : ""),
             button("Withdraw this file", to: path + "/withdraw", asking: "Withdraw “\(publication.name)” for good?"))
         guard let link = publication.link(in: snapshot), let posting = publication.posting(in: snapshot) else {
             let isDenied = site.library.isDenied(publication.file) && !publication.isWithdrawn
@@ -41,7 +43,7 @@ extension Visit {
         let facts = [
             publication.length.shown, publication.duration.map(PlayerKind.clock),
             publication.hold == nil ? "published on \(publication.shownDate.shownDate)" : nil,
-            publication.endsAt.map { "expires on \($0.shownDate)" },
+            publication.expires.map { "expires on \($0.shownDate)" },
             posting.file.isPrivate ? "private" : nil,
         ].compactMap(\.self).joined(separator: " · ")
         // The browser cannot know that a document follows an unpublished episode.

@@ -17,6 +17,8 @@ protocol Shelf: Sendable {
     func listing(of channel: Channel) async throws -> Listing
     /// The path of the link that a stable name stands for; nil if there is no such name.
     func target(of stableName: String) async throws -> Result<String, HTTPError>?
+    /// Those that lead to a file now.
+    func stableNames() async throws -> Set<String>
     func isFolder(_ segments: [String]) async throws -> Bool
     /// With more than `limit` names, some may be missing.
     func entries(in segments: [String], limit: Int) async throws -> [FolderEntry]
@@ -53,6 +55,11 @@ struct OwnShelf: Shelf {
         link.account = publication.accountInLinks
         let postedAt = try? await site.node.recent().posting(here: publication.file)?.postedAt
         return .success(link.path(since: records.namedFile(publication).since(ifPostedAt: postedAt)))
+    }
+
+    func stableNames() -> Set<String> {
+        let all = Set((records.index.byAccount[name] ?? []).compactMap(\.stableName))
+        return Set(all.filter { records.index.byName[$0].map { library.refusal(of: $0) == nil } == true }.map(\.name))
     }
 
     func isFolder(_ segments: [String]) async throws -> Bool {
@@ -124,6 +131,8 @@ struct CheckedShelf: Shelf {
     func target(of stableName: String) async throws -> Result<String, HTTPError>? {
         try await member.target(of: stableName)
     }
+
+    func stableNames() async throws -> Set<String> { try await member.stableNames() }
 
     func isFolder(_ segments: [String]) async throws -> Bool { try await !entries(in: segments, limit: 0).isEmpty }
 

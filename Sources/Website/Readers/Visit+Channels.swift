@@ -47,6 +47,7 @@ extension Visit {
             let collections: [Markup] = listing.collections.map {
                 #"<a class="button plain" href="\#($0.path)" dir="auto">\#($0.title)</a>"#
             }
+            let names = channel.collection == nil ? try await stableNames(in: listing, text) : nil
             return Page(
                 title: channel.title,
                 content: """
@@ -54,11 +55,21 @@ extension Visit {
                     <p class="actions"><a class="button" href="\(channel.feedPath)">\(text.word(.subscribe))</a>\
                     \(each: collections)</p>
                     \(markup: items.isEmpty && !hasIndex ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
-                    \(markup: pages)\(markup: index)
+                    \(markup: pages)\(markup: index)\(markup: names)
                     """, language: text,
                 head: head(of: listing), isListed: true,
                 hasScript: shown.count { PlayerKind($0.publication.shownType) != nil } > 1, cover: listing.cover?.path)
         }
+    }
+
+    /// Programs that copy a folder take the links directly below its address, and do not turn pages.
+    private func stableNames(in listing: Listing, _ text: any ReaderLanguage) async throws -> Markup? {
+        let listed = listing.items.compactMap(\.publication.stableName?.name)
+        let names = try await shelf.stableNames().intersection(listed).sorted()
+        let links: [Markup] = names.map {
+            #"<a href="\#(StableName(account: listing.channel.account, name: $0).path)" dir="auto">\#($0)</a><br>"#
+        }
+        return names.isEmpty ? nil : .folded(text.files(names.count), "<p>\(each: links)</p>")
     }
 
     private func item(for item: Listing.Item, with companions: [Listing.Item], in text: any ReaderLanguage) -> Markup {

@@ -19,6 +19,7 @@ extension Visit {
                 form, name: form["name"], by: account, records, snapshot, zone: site.settings.timeZone()),
             length: length)
         upload.fingerprint = try form.line("fingerprint", limit: 400)
+        try await site.library.checkPath(of: StableName(account: account.name, name: upload.options.name))
         try await site.library.uploads.begin(upload, sent: site.library.allowances.sent(by: account.name), snapshot)
         request.announceUpload("/-/uploads/\(upload.id)")
         var response = try await append(in: site.library.uploads.takeTurn(at: upload.id))
@@ -28,7 +29,7 @@ extension Visit {
     }
 
     /// Publishes the request's body. Such an upload cannot be resumed.
-    func publishBody(as name: String) async throws {
+    func publishBody(as name: String) async throws -> Publication {
         let snapshot = try await site.node.recent()
         var upload = newUpload(
             try PublishingOptions(form, name: name, by: account, records, snapshot, zone: site.settings.timeZone()),
@@ -48,7 +49,7 @@ extension Visit {
             _ = try await site.library.uploads.append(in: site.library.uploads.takeTurn(at: upload.id)) {
                 try await admit(request.body.next(), of: upload)
             }
-            _ = try await site.library.publish(upload: upload.id)
+            return try await site.library.publish(upload: upload.id)
         } catch {
             try? await site.library.uploads.discard(upload.id)
             throw error

@@ -14,20 +14,22 @@ extension Visit {
         guard request.head.value(of: "content-length") != nil, request.head.value(of: "content-range") == nil else {
             throw HTTPError(.lengthRequired, "Send the whole file, with a Content-Length.")
         }
+        try await site.library.checkPath(of: name)
         var visit = self
         visit.request.body = try request.body.checked(against: request.head)
-        try await meetingConditions(on: name) { [visit] _ in
-            guard name.isPath else { return try await visit.publishBody(as: name.name) }
+        let isPublic = try await meetingConditions(on: name) { [visit] _ in
+            guard name.isPath else { return try await visit.publishBody(as: name.name).isListed }
             let file = try await site.library.stage(
                 visit.upload(named: request.segments[request.segments.count - 1]), for: account.name)[0]
             guard try await site.library.apply(TreeChange(name, leadingTo: file)).missing.isEmpty else {
                 throw AdminError(.conflict, "The file was withdrawn at the same moment; send it again.")
             }
+            return true
         }
         let link = try await site.node.recent().siteURL(of: name.account) + name.path
         return WebResponse(
             .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n".utf8),
-            fields: [("Location", link)])
+            fields: [("Location", link)] + (isPublic ? [] : [("Potluck-Held-Back", "?1")]))
     }
 
     func deleteFile() async throws -> WebResponse {
@@ -49,15 +51,15 @@ extension Visit {
     }
 
     /// Such requests for one name run one after the other, so that a condition still holds when the change is made.
-    private func meetingConditions(on name: StableName, _ change: @escaping @Sendable (FileID?) async throws -> Void)
-        async throws
-    {
+    private func meetingConditions<Value: Sendable>(
+        on name: StableName, _ change: @escaping @Sendable (FileID?) async throws -> Value
+    ) async throws -> Value {
         try await site.nameLocks.perform(for: [name]) {
             let current = try await site.library.current(at: name)
             guard request.head.allowsChange(of: current?.file, modified: current?.modified) else {
                 throw HTTPError(.preconditionFailed, "The condition of the request is not met; nothing was changed.")
             }
-            try await change(current?.file)
+            return try await change(current?.file)
         }
     }
 }

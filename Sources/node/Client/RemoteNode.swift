@@ -50,6 +50,9 @@ struct RemoteNode: TreeReceiver {
             guard answer.status == 201, let link = answer.head.fields.value(of: "location") else {
                 throw refusal(in: answer)
             }
+            if answer.head.fields.value(of: "potluck-held-back") != nil {
+                Terminal.remark("“\(name)” is not public, and stays so; to change that, open its page on the website.")
+            }
             return link
         } catch is SourceChanged {
             throw CommandError(StableFile.sentence(about: source, file.version, FileVersion(path: source.path)))

@@ -58,6 +58,19 @@ extension PostCommand {
         return sentences.joined(separator: " ")
     }
 
+    /// Explains that the file keeps the narrower audience of an earlier claim.
+    static func sentences(keeping claim: ClaimView, _ view: PostedView, isNamed: Bool) -> String {
+        let limits = [
+            claim.isDraft == true ? "is not published yet" : nil, view.isPrivate == true ? "is private" : nil,
+            claim.holders.map { _ in "has copies only on a list" },
+            claim.expires.map { "expires at \(HumanReadable.time($0))" },
+        ].compactMap(\.self)
+        return (view.repaired == nil ? "This is" : "The lost file is whole again. It is")
+            + " \(claim.shownName), which \(HumanReadable.list(limits)). That stays as it is; "
+            + (isNamed
+                ? "to change it, open its page on the website." : "for a link without these limits, add --replace.")
+    }
+
     /// Explains that other claims share the file.
     /// - Parameter isNamed: whether the file gets a stable name, which may be among the others and have an expiry.
     static func sentences(beside others: [ClaimView], _ view: PostedView, isNamed: Bool) -> String {
@@ -78,7 +91,7 @@ extension PostCommand {
         let isOpen = others.contains { $0.holders == nil && $0.isDraft != true }
         return "This content is already published here as \(others.names), and takes no extra space. "
             + (isNamed
-                ? "Each name has its own expiry, list and budget."
+                ? "Each name has its own expiry, list and budget.\(view.expires == nil ? "" : " This one \(end).")"
                 : "That stays as it is\(isOpen ? ", so every member may hold a copy" : ""). This link \(end).")
     }
 

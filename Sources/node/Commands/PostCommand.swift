@@ -34,6 +34,10 @@ struct PostCommand: AsyncParsableCommand {
             or expiry instead, post the file with --replace, or withdraw it first; links that you have given away go on \
             working. What an account has published with the same content is not changed by any of this.
 
+            Posting a file again never widens its audience. It keeps its list and its expiry unless you state others, a \
+            private file stays private, and a draft stays a draft. With --replace and without --as, it gets a link with \
+            only the limits that you state.
+
             If a file changes while it is being read, it is read again. A file that is still being written to is not posted. \
             To share the output of a pipe, write it to a file first.
 
@@ -177,6 +181,8 @@ struct PostCommand: AsyncParsableCommand {
         }
         try episode.check(for: stableName)
         postingOptions["for"] = stableName?.account
+        postingOptions["as"] = stableName?.description
+        postingOptions["correction"] = episode.correction ? "1" : nil
         let longest = sources.map(\.length).max() ?? .zero
         postingOptions["budget"] = try budget.map { "\(try Self.budget($0, forFilesUpTo: longest).bytes)" }
         let daemon = try data.daemon()
@@ -220,10 +226,8 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     private func remark(on view: PostedView, from source: PostSource, _ daemon: DaemonClient) async {
-        if let claim = view.repaired {
-            return Terminal.remark(
-                "The lost file \(claim.shownName) is whole again, with its earlier link and terms. It was not public, and still is not; "
-                    + "to give it a public link too, post it once more.")
+        if let claim = view.heldBack {
+            return Terminal.remark(Self.sentences(keeping: claim, view, isNamed: stableName != nil))
         }
         if let budget = view.budget {
             Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
@@ -269,7 +273,9 @@ struct PostCommand: AsyncParsableCommand {
             if !json { Terminal.print(file.link) }
             Terminal.remark("This file has taken the place of the earlier one; feeds show no new entry.")
         }
-        Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
+        if file.heldBack == nil {
+            Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
+        }
         if let remark = view.remark { Terminal.remark(remark) }
         if view.isNewAccount == true {
             Terminal.remark(

@@ -3,6 +3,7 @@
 import csv
 import itertools
 import re
+import shutil
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -117,6 +118,24 @@ class ClaimScene(Site):
     def put(self, owner: str, path: str, content: bytes) -> None:
         fields = {"Authorization": f"Bearer {self.tokens[owner]}"}
         succeeded(Visitor(self.node).request("PUT", f"/{owner}/{path}", content, fields), 201)
+
+    def lose(self, file: str) -> None:
+        """Deletes a file's bytes while the node is stopped."""
+        self.node.stop()
+        [stored] = (self.node.data / "files").rglob(file)
+        stored.unlink()
+        self.start()
+
+    def back_up(self) -> str:
+        archive = str(self.folder({}) / "backup.tar")
+        self.node.succeed("backup", archive)
+        return archive
+
+    def restore(self, archive: str, *options: str) -> None:
+        self.node.stop()
+        shutil.rmtree(self.node.data)
+        self.node.succeed("restore", "--used", "1GB", *options, archive)
+        self.start()
 
     def page(self, owner: str, title: str) -> str:
         """The path of the publisher's page for an episode."""

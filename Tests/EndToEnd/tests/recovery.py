@@ -334,7 +334,8 @@ def without_copies(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("the episode gets no further link", (view["repaired"]["name"], len(node.ask("show", view["id"])["claims"])), ("show/planned.mp3", 1))
     until(TIMEOUT, lambda: "planned.mp3" in show.request("GET", "/show/feed.xml").text, "the episode appears")
     figures.expect("files at the node", len(node.ask("list")), 2)
-    figures.expect("a second `post` makes a public link", node.succeed("post", str(folder / "secret.bin")) != link, True)
+    figures.expect("a second `post` prints the private link too", node.succeed("post", str(folder / "secret.bin")), link)
+    figures.expect("  --replace makes a public one", node.succeed("post", "--replace", str(folder / "secret.bin")) != link, True)
 
 
 def renewed_links(nodes: list[Node], folder: Path, figures: Figures) -> None:

@@ -1,4 +1,4 @@
-"""Three owners publish, change and withdraw the same three contents, and the node has to agree with a model."""
+"""Three owners publish, change, send again, lose and withdraw the same three contents, and the node has to agree with a model."""
 
 import random
 import time
@@ -28,7 +28,7 @@ SEED: int | None = None
 SEEDS: int | None = None
 STEPS: int | None = None
 # The numbers of seeds, and of steps for each.
-SHORT_SIZE, LONG_SIZE = (1, 50), (20, 120)
+SHORT_SIZE, LONG_SIZE = (1, 60), (20, 120)
 CRASHES = {"": 0.8, "during": 0.13, "after": 0.07}
 
 

@@ -15,7 +15,7 @@ from harness.claim_scene import (
 )
 from harness.podcast_scene import page_of
 from harness.visitors import PAGE
-from tests.claims.claim_model import OPERATOR, Claim, File, Model
+from tests.claims.claim_model import OPERATOR, Claim, File, Model, Transcript
 
 FOLDERS = ("one", "two")
 DENIED = 451
@@ -37,6 +37,8 @@ class Comparison:
             if not file.key or any(c.file == file and c.ended in (None, self.model.step) for c in self.model.claims):
                 yield from self.shown(file)
         yield from self.names()
+        for transcript in self.model.transcripts:
+            yield from self.transcript(transcript)
         links = {link: claim for claim in self.model.claims for link in sorted(claim.links)}
         for link, claim in links.items():
             yield from self.link(link, claim)
@@ -67,6 +69,11 @@ class Comparison:
                     ids.setdefault(file, view["id"])
             if posted.pop(ids.get(file), None) is None:
                 yield f"`list` lacks {file}"
+        for transcript in self.model.transcripts:
+            episode = transcript.episode
+            views = [posted.pop(key) for key, view in list(posted.items()) if view["length"] == len(transcript.content)]
+            wanted_days = {episode.terms.days} if episode.is_live else set()
+            yield from differs(f"days until the transcript of the {episode} expires", set(map(days_left, views)), [wanted_days])
         for view in posted.values():
             yield f"{view['link']} is posted without a live claim"
 
@@ -119,8 +126,15 @@ class Comparison:
         allowed = self.answers(claim.file, claim.is_live) if claim else GONE
         yield from differs(f"/{name} ({claim or 'not listed'})", self.download(f"/{name}"), allowed)
 
+    def transcript(self, transcript: Transcript) -> Iterator[str]:
+        episode = transcript.episode
+        is_shown = self.scene.get(f"/{episode.owner}/{transcript.name}").body == transcript.content
+        yield from differs(f"the {episode} has a public transcript", is_shown, [episode.is_live and episode.audience == "everybody"])
+        if transcript.link and not episode.is_live:
+            yield from differs(f"the transcript of the {episode}", self.scene.get(transcript.link).status, GONE)
+
     def feed(self, owner: str) -> Iterator[str]:
-        episodes = self.scene.episodes(owner)
+        episodes = [episode for episode in self.scene.episodes(owner) if ".vtt" not in episode.link]
         wanted = {c.title: c for c in self.model.offered() if c.owner == owner and c.is_episode and is_for_all(c)}
         yield from differs(f"the feed of {owner}", sorted(episode.title for episode in episodes), [sorted(wanted)])
         for episode in episodes:

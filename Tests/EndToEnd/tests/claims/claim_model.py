@@ -30,8 +30,8 @@ class Terms:
         return Terms(days, self.has_list or old.has_list, self.budget or old.budget, self.copies or old.copies)
 
     def repeating(self, old: "Terms") -> "Terms":
-        """The same, but the later expiry wins."""
-        days = None if self.days is None or old.days is None else max(self.days, old.days)
+        """The same, but an expiry only moves to a later one that is stated."""
+        days = None if old.days is None else max(self.days or 0, old.days)
         return replace(self.continuing(old), days=days)
 
 
@@ -45,7 +45,7 @@ class Claim:
     terms: Terms = field(default_factory=Terms)
     # Each episode has a title of its own, which its replaced files have too.
     title: str = ""
-    # As in the website's forms.
+    # As in the website's forms, or "scheduled".
     audience: str = "everybody"
     # Whether its episode or its path has another file now.
     is_replaced: bool = False
@@ -61,7 +61,7 @@ class Claim:
 
     @property
     def is_draft(self) -> bool:
-        return self.audience == "draft"
+        return self.audience in ("draft", "scheduled")
 
     @property
     def is_episode(self) -> bool:
@@ -79,9 +79,28 @@ class Claim:
     def file_name(self) -> str:
         return self.name.rpartition("/")[2]
 
+    def is_narrower(self, stated: Terms) -> bool:
+        """Whether it has a limit of which a public link with these terms says nothing."""
+        has_expiry = self.terms.days is not None and stated.days is None
+        return self.is_draft or bool(self.file.key) or self.terms.has_list > stated.has_list or has_expiry
+
     def __str__(self) -> str:
         steps = f"from step {self.began}" + ("" if self.is_live else f" to {self.ended}")
         return f"{'replaced ' * self.is_replaced}{self.kind} {self.full_name} on {self.file}, {steps}"
+
+
+@dataclass(eq=False)
+class Transcript:
+    """It has no state of its own: it is public, expires and ends as its episode does."""
+
+    episode: Claim
+    # Its length tells it apart.
+    content: bytes
+    link: str = ""
+
+    @property
+    def name(self) -> str:
+        return self.episode.name.replace(".mp3", ".vtt")
 
 
 @dataclass
@@ -89,6 +108,7 @@ class Model:
     step: int = 0
     # Also those that have ended, the oldest first.
     claims: list[Claim] = field(default_factory=list)
+    transcripts: list[Transcript] = field(default_factory=list)
     # For each denied content, the link by which it was denied.
     denied: dict[int, str] = field(default_factory=dict)
     denied_at: int = 0
@@ -117,6 +137,24 @@ class Model:
     def below(self, folder: str) -> list[Claim]:
         return [claim for claim in self.live() if claim.full_name.startswith(folder + "/")]
 
+    def has_transcript(self, episode: Claim) -> bool:
+        return any(transcript.episode is episode for transcript in self.transcripts)
+
+    def was_corrected(self, full_name: str, content: int) -> bool:
+        """Whether only a replaced file of a live episode has this name and content."""
+        same = [claim for claim in self.claims if claim.full_name == full_name and claim.file.content == content]
+        titles = {claim.title for claim in self.live() if claim.is_episode}
+        return not any(c.is_live and c.is_episode for c in same) and any(c.is_replaced and c.title in titles for c in same)
+
+    def holds_back(self, name: str, content: int, terms: Terms, is_lost: bool = False) -> bool:
+        """Whether a plain post would widen the content's audience, and therefore makes no link."""
+        claims = [claim for claim in self.claims if claim.file.content == content]
+        live = [claim for claim in claims if claim.is_live]
+        if not all(c.is_narrower(terms) and (c.owner != OPERATOR or c.file.key) for c in live):
+            return False
+        namers = {c.owner for c in claims if c.file_name == name and (c.is_live or c.kind == "publication")}
+        return is_lost or any(claim.owner in (OPERATOR, *namers) for claim in live)
+
     # Changes
 
     def add(self, claim: Claim) -> Claim:
@@ -137,8 +175,9 @@ class Model:
         private, file = [claim for claim in own if claim.file.key], File(content)
         if is_private:
             file = private[0].file if private and not replaces else File(content, self.step)
-        if is_private and replaces and own:
+        if is_private and own and (replaces or not private):
             terms = terms.continuing((private or own)[0].terms)
+        if is_private and replaces:
             self.end(own)
         siblings = [claim for claim in own if claim.file == file]
         if siblings and not replaces:
@@ -157,6 +196,8 @@ class Model:
         if latest and latest.is_live and latest.file == file:
             self.set_terms(latest, terms.repeating(latest.terms))
             return latest
+        if earlier := [c for c in self.called(f"{owner}/{name}") if c.is_live and c.file == file]:
+            terms = terms.repeating(earlier[-1].terms)
         terms = replace(terms, has_list=audience.startswith("list:"))
         return self.add(Claim("publication", owner, name, file, terms, f"Episode {self.step} of {owner}", audience))
 
@@ -185,7 +226,10 @@ class Model:
         is_private = audience == "private"
         if is_private != bool(episode.file.key):
             self.set_file(episode, File(episode.file.content, self.step if is_private else 0))
-            self.end(claim for claim in self.versions(episode) if claim.is_replaced)
+            self.end(claim for claim in self.versions(episode) if claim.is_replaced and is_private)
         if not is_private:
             episode.terms = replace(episode.terms, has_list=audience.startswith("list:"))
         episode.audience = audience
+        for old in self.versions(episode):
+            old.terms = replace(old.terms, has_list=old.terms.has_list or episode.terms.has_list)
+            old.audience = audience if episode.is_draft else old.audience

@@ -1,6 +1,5 @@
 """Short scenes with claims, at a node that has one member."""
 
-import shutil
 from collections.abc import Callable
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
@@ -249,10 +248,7 @@ def restore_before_restriction(scene: ClaimScene, name: str, *options: str) -> t
     scene.post(name, audio, "--replace", "--to", LIST)
     until(TIMEOUT, lambda: member_files(scene).get(file_id(link)) != "complete", "the member gives up its copy")
     until(TIMEOUT, lambda: is_saved(scene), "the member has the later claim")
-    node.stop()
-    shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "1GB", *options, archive)
-    scene.start()
+    scene.restore(archive, *options)
     return audio, link
 
 
@@ -271,6 +267,19 @@ def restricted_without_vault(scene: ClaimScene, figures: Figures) -> None:
     set_aside = node.data / "files" / "orphans" / file_id(link)
     until(TIMEOUT, set_aside.exists, "the file is set aside")
     figures.expect("  its bytes are kept", set_aside.read_bytes() == audio, True)
+
+
+def expiry_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    audio = mp3(5)
+    link = scene.post("brief.mp3", audio)
+    wait_for_copy(scene, link)
+    archive = scene.back_up()
+    scene.post("brief.mp3", audio, "--replace", "--expires", "5d")
+    until(TIMEOUT, lambda: days_left(scene.members[0].ask("show", link)["file"]) == 5, "the member knows the expiry")
+    scene.restore(archive, "--no-catch-up")
+    until(TIMEOUT, lambda: days_left(scene.shown(link).get("file", {})) == 5, "the member returns the posting")
+    scene.post("brief.mp3", audio)
+    figures.expect("posting again keeps an expiry that the backup lacks", days_left(scene.shown(link)["file"]), 5)
 
 
 def replaced_by_draft(scene: ClaimScene, figures: Figures) -> None:
@@ -329,10 +338,7 @@ def restore_before_other_owner(scene: ClaimScene, title: str, *options: str) -> 
     second = scene.accounts["bob"].publish(f"after-{title}.mp3", audio)["link"]
     wait_for_copy(scene, second)
     until(TIMEOUT, lambda: is_saved(scene), "the member has the later claim")
-    node.stop()
-    shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "1GB", *options, archive)
-    scene.start()
+    scene.restore(archive, *options)
     return audio, second
 
 
@@ -359,10 +365,7 @@ def source_after_backup(scene: ClaimScene, figures: Figures) -> None:
     until(TIMEOUT, lambda: any(file["name"] == "returned.mp3" for file in scene.posted()), "the source's file is posted")
     [link] = [file["link"] for file in scene.posted() if file["name"] == "returned.mp3"]
     until(TIMEOUT, lambda: scene.members[0].command("show", link).returncode == 0, "the member knows the posting")
-    node.stop()
-    shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "1GB", "--no-catch-up", archive)
-    scene.start()
+    scene.restore(archive, "--no-catch-up")
     until(TIMEOUT, lambda: any(file["link"] == link for file in scene.posted()), "the member returns the posting")
     succeeded(scene.get(path))
     until(TIMEOUT, lambda: bool(scene.claims(link)), "the source claims it")
@@ -374,4 +377,5 @@ SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
     replaced_by_draft, member_posts_draft, denied_at_holder, member_is_away, other_owner_after_backup,
     other_owner_without_vault, source_after_backup, restricted_after_backup, restricted_without_vault,
+    expiry_after_backup,
 ]  # fmt: skip

@@ -4,17 +4,20 @@ import random
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime
 from functools import partial
 from typing import TypeVar
 
 from harness.claim_scene import ACCOUNTS, LIST, SOURCE, ClaimScene, succeeded, target
 from harness.figures import Broken
 from tests.claims.claim_checks import DENIED, FOLDERS, Comparison
-from tests.claims.claim_model import OPERATOR, Claim, File, Model, Terms
+from tests.claims.claim_model import OPERATOR, Claim, File, Model, Terms, Transcript
 
 # All owners use these now and then. The source has each content under one of them.
 COMMON_NAMES = ("a.mp3", "b.mp3", "c.mp3")
 EXPIRY_SECONDS = 2
+FAR_DATE = "2090-01-01T10:00"
+WAYS_IN = ("post", "post --as", "PUT", "upload")
 # A denial lasts for at least so many other steps.
 DENIAL_STEPS = 3
 
@@ -42,7 +45,10 @@ class Planner:
     def link(self, is_private: bool = False, replaces: bool = False, has_list: bool = False) -> Step:
         own = [claim.file.content for claim in self.model.offered() if claim.owner == OPERATOR]
         content, terms = self.pick(own) if replaces else self.content(), replace(self.terms(), has_list=has_list)
-        claim = self.model.link(self.name(), content, terms, is_private, replaces)
+        name = self.name()
+        if not is_private and not replaces:
+            return self.plain_post(name, content, terms)
+        claim = self.model.link(name, content, terms, is_private, replaces)
         return self.posting(claim, *["--private"] * is_private, *["--replace"] * replaces, *options(terms))
 
     def episode(self) -> Step:
@@ -52,6 +58,8 @@ class Planner:
     def same_name(self, has_same_bytes: bool) -> Step:
         old, terms = self.pick(filter(self.has_name, self.episodes())), replace(self.terms(), copies=None)
         content = old.file.content if has_same_bytes else self.content()
+        if self.model.was_corrected(old.full_name, content) or (self.model.has_transcript(old) and not has_same_bytes):
+            raise Impossible
         return self.posting(self.model.publish(old.owner, old.name, content, terms), *options(terms))
 
     def path(self) -> Step:
@@ -90,18 +98,81 @@ class Planner:
         path = f"/{SOURCE}/{name}"
         return Step(f"GET {path}, content {content}", lambda: succeeded(self.scene.get(path)), is_immediate=False)
 
+    def transcript(self) -> Step:
+        episodes = [claim for claim in self.only_episodes() if claim.name not in COMMON_NAMES]
+        return self.transcribing(self.pick(claim for claim in episodes if not self.model.has_transcript(claim)))
+
+    # Sending again. None of these steps asks for a wider audience, so none changes a claim of the model.
+
+    def again(self, audience: str) -> Step:
+        """For a public episode, the limit is its expiry."""
+        episodes = [claim for claim in self.only_episodes() if claim.audience == audience]
+        return self.resending(self.pick(c for c in episodes if audience != "everybody" or c.terms.days), self.pick(WAYS_IN))
+
+    def link_again(self) -> Step:
+        claim = self.pick(c for c in self.model.offered() if c.owner == OPERATOR and c.is_narrower(Terms()))
+        return self.plain_post(claim.name, claim.file.content, Terms())
+
+    def replaced_again(self) -> Step:
+        old = self.pick(c for c in self.model.offered() if self.model.was_corrected(c.full_name, c.file.content))
+
+        def act() -> None:
+            try:
+                self.scene.post(old.name, self.contents[old.file.content], "--as", old.full_name)
+            except Broken as refusal:
+                if "A correction has replaced" not in str(refusal):
+                    raise
+            else:
+                raise Broken("a replaced file is published anew")
+
+        return Step(f"try to post the {old} again", act, is_immediate=False)
+
+    def loss(self, by_name: bool) -> Step:
+        """The owner finds the file elsewhere, and sends it by its stable name, or posts it under any name."""
+        in_source = {claim.file for claim in self.model.claims if claim.kind == "source"}
+        claims = self.only_episodes() if by_name else self.model.offered()
+        claim = self.pick(
+            c for c in claims
+            if c.file not in in_source and c.is_narrower(Terms())
+            and (by_name or self.model.holds_back("", c.file.content, Terms(), is_lost=True))
+        )  # fmt: skip
+        if by_name:
+            sending = self.resending(claim, self.pick(WAYS_IN[1:]))
+        else:
+            sending = self.plain_post("found.mp3", claim.file.content, Terms(), is_lost=True)
+
+        def act() -> None:
+            self.scene.lose(self.model.ids[claim.file])
+            sending.act()
+
+        return Step(f"lose {claim.file}; {sending.text}", act, is_immediate=False)
+
+    def restore(self) -> Step:
+        sending = self.resending(self.pick(c for c in self.only_episodes() if c.is_narrower(Terms())), self.pick(WAYS_IN))
+
+        def act() -> None:
+            self.scene.restore(self.scene.back_up(), "--no-catch-up")
+            sending.act()
+
+        return Step(f"back up, erase and restore; {sending.text}", act, is_immediate=False)
+
     # Changes
 
     def audience(self, is_private: bool = False) -> Step:
-        # The model does not know how audiences change the order among episodes of the same name.
-        claim = self.pick(claim for claim in self.episodes() if len(self.model.called(claim.full_name)) == 1)
+        claim = self.pick(self.only_episodes())
         choices = ["private"] if is_private else audiences(claim.owner)
-        audience = self.pick(choice for choice in choices if choice != claim.audience)
+        # The days until an expiry would count from a scheduled episode's date.
+        audience = self.pick(c for c in choices if c != claim.audience and not (c == "scheduled" and claim.terms.days))
+        form = audience_fields(audience)
+        if claim.audience == "scheduled":
+            form["date"] = datetime.now(UTC).isoformat(timespec="seconds")
         self.model.set_audience(claim, audience)
-        return self.editing(claim, {"audience": audience})
+        # A transcript changes its audience in a step of its own.
+        return replace(self.editing(claim, form), is_immediate=not self.model.has_transcript(claim))
 
     def details(self) -> Step:
-        claim, days, copies = self.pick(self.episodes()), self.pick(["", "never", "3", "7"]), self.pick([1, 2, 4])
+        claim = self.pick(claim for claim in self.episodes() if claim.audience != "scheduled")
+        days, copies = self.pick(["", "never", "3", "7"]), self.pick([1, 2, 4])
         left = {"": claim.terms.days, "never": None, "3": 3, "7": 7}[days]
         self.model.set_terms(claim, replace(claim.terms, days=left, copies=copies))
         return self.editing(claim, {"days": days, "copies": str(copies)})
@@ -126,6 +197,7 @@ class Planner:
             claim = self.model.place(owner, f"{self.pick(FOLDERS)}/{name}", content, terms)
         else:
             claim = self.model.publish(owner, name, content, terms)
+        transcribing = self.transcribing(claim) if kind == "publication" else None
         self.model.end(claim for claim in self.model.live() if claim.terms.days == 0)
         second = self.uploading(other, content, "everybody")
 
@@ -133,6 +205,8 @@ class Planner:
             return self.posting(claim, *flags, "--expires", f"{seconds}s")
 
         def act(seconds: int = EXPIRY_SECONDS) -> None:
+            if transcribing:
+                transcribing.act()
             began = time.monotonic()
             try:
                 first(seconds).act()
@@ -230,10 +304,37 @@ class Planner:
             lambda: claim.links.add(target(self.scene.post(claim.file_name, content, *words))),
         )
 
+    def plain_post(self, name: str, content: int, terms: Terms, is_lost: bool = False) -> Step:
+        if not self.model.holds_back(name, content, terms, is_lost):
+            return self.posting(self.model.link(name, content, terms, is_private=False, replaces=False), *options(terms))
+        text = " ".join(["post", *options(terms), f"{name}, content {content}, which is held back"])
+        return Step(text, partial(self.scene.post, name, self.contents[content], *options(terms)))
+
+    def resending(self, episode: Claim, way: str) -> Step:
+        name, content = episode.name, self.contents[episode.file.content]
+        if way == "post":
+            return self.plain_post(name, episode.file.content, Terms())
+        acts: dict[str, Callable[[], object]] = {
+            "post --as": partial(self.scene.post, name, content, "--as", episode.full_name),
+            "PUT": partial(self.scene.put, episode.owner, name, content),
+            "upload": lambda: self.scene.accounts[episode.owner].publish(name, content, audience="everybody"),
+        }
+        return Step(f"{way} again: {episode} ({episode.audience})", acts[way])
+
+    def transcribing(self, episode: Claim) -> Step:
+        transcript = Transcript(episode, b"WEBVTT\n" + b"\n" * self.model.step)
+        self.model.transcripts.append(transcript)
+
+        def act() -> None:
+            transcript.link = target(self.scene.accounts[episode.owner].publish(transcript.name, transcript.content)["link"])
+
+        return Step(f"upload a transcript for the {episode}", act, is_immediate=False)
+
     def uploading(self, owner: str, content: int, audience: str) -> Step:
         name, days = self.episode_name(owner, audience), self.terms().days
+        days = None if audience == "scheduled" else days
         claim = self.model.publish(owner, name, content, Terms(days), audience)
-        form = {"title": claim.title, "audience": audience, "days": str(days or "")}
+        form = {"title": claim.title, "days": str(days or "")} | audience_fields(audience)
         upload = partial(self.scene.accounts[owner].publish, name, self.contents[content], **form)
         return Step(f"upload {claim.full_name} {form}, {claim.file}", lambda: claim.links.add(target(upload()["link"])))
 
@@ -247,7 +348,10 @@ class Planner:
         def act() -> None:
             view = self.scene.node.ask("unpost", *words)
             compare = Comparison(self.scene, self.contents, self.model).claims
-            differences = [*compare("`ended`", view.get("ended", []), ended)]
+            transcripts = [each for each in view.get("ended", []) if each["name"].endswith(".vtt")]
+            differences = [*compare("`ended`", [each for each in view.get("ended", []) if each not in transcripts], ended)]
+            if len({each["name"] for each in transcripts}) != sum(map(self.model.has_transcript, ended)):
+                differences.append(f"`ended` has the transcripts {transcripts}")
             differences += compare("`remaining`", view.get("remaining", []), self.model.live(named.file))
             if differences:
                 raise Broken("\n    ".join(differences))
@@ -275,11 +379,16 @@ class Planner:
     def episode_name(self, owner: str, audience: str = "everybody") -> str:
         """Within an account, only listed episodes share a name."""
         name = self.name()
-        is_free = all(claim.audience == audience == "everybody" for claim in self.model.called(f"{owner}/{name}"))
+        namesakes = [claim for claim in self.model.claims if claim.full_name == f"{owner}/{name}"]
+        is_free = all(claim.audience == audience == "everybody" and not claim.is_replaced for claim in namesakes)
         return name if is_free else f"file-{self.model.step}.mp3"
 
     def episodes(self) -> list[Claim]:
         return [claim for claim in self.model.offered() if claim.is_episode]
+
+    def only_episodes(self) -> list[Claim]:
+        """Those without a namesake: the model does not know how audiences change the order among these."""
+        return [claim for claim in self.episodes() if len(self.model.called(claim.full_name)) == 1]
 
     def has_name(self, claim: Claim) -> bool:
         return claim.owner in ACCOUNTS and self.model.at(claim.full_name) is claim
@@ -290,7 +399,11 @@ class Planner:
 
 def audiences(owner: str) -> list[str]:
     """Only the website's owner may choose a list."""
-    return ["everybody", "draft", "private", *[f"list:{LIST}"] * (owner == ACCOUNTS[0])]
+    return ["everybody", "draft", "scheduled", "private", *[f"list:{LIST}"] * (owner == ACCOUNTS[0])]
+
+
+def audience_fields(audience: str) -> dict[str, str]:
+    return {"audience": "everybody", "date": FAR_DATE} if audience == "scheduled" else {"audience": audience}
 
 
 def options(terms: Terms) -> list[str]:
@@ -316,6 +429,12 @@ KINDS: list[Kind] = [
     *(partial(Planner.upload, audience=each) for each in audiences(ACCOUNTS[0])),
     *(partial(Planner.put, is_path=each) for each in (False, True)),
     Planner.read_source,
+    Planner.transcript,
+    *(partial(Planner.again, audience=each) for each in audiences(ACCOUNTS[0])),
+    Planner.link_again,
+    Planner.replaced_again,
+    *(partial(Planner.loss, by_name=each) for each in (False, True)),
+    Planner.restore,
     *(partial(Planner.audience, is_private=each) for each in (False, True)),
     Planner.details,
     *(partial(Planner.correction, by_command=each) for each in (False, True)),

@@ -126,6 +126,12 @@ def mirrors(scene: TreeScene) -> None:
     root, files = scene.fill("mirrored", lengths)
     for target in ["mirror/files/", "whole/"] if scene.is_long else ["whole/"]:
         scene.publish(root, target, "--wait")
+        if target == "whole/":
+            # These are publications, and no paths of the tree.
+            single, more = scene.fill("single", {"installer.zip": LARGE, "notes & news.txt": SMALL})
+            for name in more:
+                scene.run(f"potluck post --as 'whole/{name}' '{name}'", single)
+            files |= more
         link, header = f"{scene.node.url}/{target}", f"--header 'X-Forwarded-For: {next(scene.addresses['JP'])}'"
         for name, arguments in {
             "wget": f"-r -np -nH --cut-dirs {target.count('/')} -R 'index.html*,feed.xml' {link}",
