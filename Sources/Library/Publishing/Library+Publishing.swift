@@ -23,14 +23,14 @@ extension Library {
 
     /// Publishes bytes that the node has already, without the room that an upload needs.
     public func publish(storedBytes body: any AsyncSequence<[UInt8], any Error> & Sendable, as upload: Upload)
-        async throws
+        async throws -> Publication
     {
         try await records.checkRoom(
             for: upload, sent: allowances.sent(by: upload.account), node.recent(), needsDisk: false)
         let id = try await node.host.accepting(batch: nil) {
             try await Intake(folder: $0, contents: contents).stored(body, length: upload.length).id
         }
-        _ = try await publish(
+        return try await publish(
             LocalFile(node.host.open(id), length: upload.length), for: upload.account, with: upload.options)
     }
 

@@ -93,12 +93,12 @@ public struct FolderChoices: Sendable {
             place == nil
             ? try await withdraw(from: owner, where: isEnded)
             : try await library.sources.paths(of: owner).end(where: isEnded)
-        let mirrors = try? library.node.operations.mirrors.views()
-        let said =
-            "Withdrawn: \(HumanReadable.names(ended)); other nodes delete their copies, unless the same content has another name here."
         // A mirror may have a source's file that no reader has asked this node for.
-        let beyond = place == nil ? ended : new.filter { !$0.isIncluded }.map(\.pattern) + ended
-        return (ended.isEmpty ? [] : [said]) + [mirrors?.remark(onWithdrawing: beyond)].compactMap(\.self)
+        CopiesAtMirrors.current?.note(
+            ended: place == nil ? ended : new.filter { !$0.isIncluded }.map(\.pattern) + ended)
+        let said =
+            "Withdrawn: \(HumanReadable.names(ended)); any copies on other nodes are deleted, unless the same content has another name here."
+        return ended.isEmpty ? [] : [said]
     }
 
     /// Also ends the replaced and deleted files that are still kept for these paths.
