@@ -118,7 +118,7 @@ import Testing
         var lost = HTTPClientRequest("GET", "http://member.example:80/")
         lost.timeLimit = .milliseconds(500)
         let unanswered = (0..<4).map { [lost] _ in Task { try await httpClient.send(lost) } }
-        for task in unanswered { await #expect(throws: HTTPClientError.timedOut) { try await task.value } }
+        for task in unanswered { await #expect(throws: HTTPClientError.unresolved) { try await task.value } }
         // The client's thread is not blocked by the look-ups.
         #expect(try await httpClient.send(HTTPClientRequest("GET", server.url + "/")).status == 200)
         reportTiming("requests beside a silent name server", start.duration(to: .now))

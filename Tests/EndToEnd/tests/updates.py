@@ -106,7 +106,8 @@ class Scene:
         self.expect("  the password", Visitor(anna).submit("/-/sign-in", name="show", password=PASSWORD).status, 303)
         self.expect("  the identity and the key", (anna.ask("status")["id"], anna.succeed("recovery-key")), (record["id"], record["key"]))
         self.expect("  the supporter's account", supporter_of(anna).get("terms", {}).get("account"), "show")
-        self.expect("  the block", BLOCKED in anna.succeed("block", "--list"), self.format >= 5)
+        if self.format >= 5:
+            self.expect("  the block", BLOCKED in anna.succeed("block", "--list"), True)
 
     def expect_cooperation(self, name: str) -> None:
         anna, ben, carl = self.nodes

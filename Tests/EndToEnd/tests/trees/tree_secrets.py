@@ -51,7 +51,7 @@ def posted(scene: TreeScene) -> None:
     root = fill(scene, "several")
     stop = scene.attempt("potluck post app deploy schema.sql", root)
     expect("several files stop at", (stop.returncode, re.findall("“(.*?)”", stop.stderr)), (1, ["deploy"]))
-    for options, count in ("--exclude deploy", 1), ("--private", 2), ("--include deploy", 2), ("", 2):
+    for options, count in ("--exclude deploy", 1), ("--private", 2), ("--include deploy --replace", 2), ("", 2):
         expect(f"  links with “{options}”", len(scene.run(f"potluck post {options} app deploy", root).split()), count)
     expect("problems", node.troubles("exposedSecrets"), [])
 
