@@ -111,6 +111,14 @@ final class BillService: Service {
         }
     }
 
+    /// Waits until the meter has the limits of the last update. Returns false if the node is stopping.
+    func untilLimitsApply() async -> Bool {
+        guard let wanted = await inbox.ask({ $0.ledger.limits }) else { return false }
+        // After a day or period has begun, limits reach the meter by way of the disk.
+        if allowance.usage.limits != wanted { await writeQueue.flush() }
+        return true
+    }
+
     private func isWorthSaving(after last: Saved) -> Bool {
         let (bill, saved) = (bill, last.bill)
         // The ledger has all that an idle node sends, so its disk can sleep.

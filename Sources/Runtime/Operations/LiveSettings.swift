@@ -183,8 +183,7 @@ final class LiveSettings: LimitOperations {
     /// Returns false if the node is stopping.
     @discardableResult
     private func tellRemaining() async -> Bool {
-        // The driver passes new limits to the meter before it answers.
-        guard await inbox.ask({ _ in true }) != nil else { return false }
+        guard await bill.untilLimitsApply() else { return false }
         inbox.post(.remaining(allowance.remaining))
         return true
     }
