@@ -110,7 +110,14 @@ def setup(program: str, folder: Folder, figures: Figures) -> Iterator[Scene]:
         def is_copied() -> bool:
             return [holder["isComplete"] for holder in scene.ask(publisher, "show film.mp4")["holders"]] == [True] * 3
 
+        def is_sampled(friend: System) -> bool:
+            """While its first sample is taken, a line counts as that of a home server, which needs seconds for the film."""
+            holders = scene.ask(publisher, f"why film.mp4 --from {friend.addresses[4]}")["candidates"]
+            return any(holder["node"]["name"] == friend.name and holder["seconds"] < 1 for holder in holders)
+
         figures.number("until both friends have a copy", until(TIMEOUT, is_copied, "the film is copied"), "s", 0)
+        waited = until(TIMEOUT, lambda: all(map(is_sampled, scene.friends)), "the friends' lines are sampled")
+        figures.number("until their lines are sampled", waited, "s", 1)
         yield scene
 
 
