@@ -39,12 +39,14 @@ import Testing
         ("backup.sql", mysql + table + row), ("schema.sql", mysql + table + row), ("notes.txt", mysql + row),
         ("shop", postgres + table + "COPY public.users (name) FROM stdin;\nanna\n\\.\n"),
         ("a.out", "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n" + table + row), ("users.sql", table + row),
+        ("20270104_shop.sql", table + row), ("2027_01_04_shop.sql", row),
         ("b", "/*M!999999\\- enable the sandbox mode */\n-- MariaDB dump 10.19\n" + row),
     ]
     private static let harmless: [(String, String)] = [
         ("Release.key", armoured("PGP PUBLIC KEY BLOCK")), ("fullchain.pem", certificate + certificate),
         ("id_rsa.pub", "ssh-rsa " + code), ("wireguard.key", code), ("schema.sql", table), ("schema.sql", table + row),
         ("dump.sql", mysql + table), ("tables.sql", postgres + table), ("0002_roles.sql", row), ("empty.p12", ""),
+        ("20270104120000_add_roles.sql", row), ("V2_1__roles.sql", row), ("notes.my-journal", "Dear diary"),
         ("structure.sql", postgres + table + "INSERT INTO \"schema_migrations\" (version) VALUES\n('1');\n"),
         ("README.md", "# Keys\nA key begins with `-----BEGIN RSA PRIVATE KEY-----`, and has " + code.prefix(20)),
         ("keys.md", "Your key looks like this:\n" + armoured("PRIVATE KEY", code + "\n...")),
@@ -85,6 +87,11 @@ import Testing
             ("safe", [3, 0xD9, 0xA2, 0x9A, 0], .passwords), ("shop", Array("PGDMP\u{1}\0".utf8), .database),
             ("shop.db", Array("SQLite format 3\0".utf8), .database),
             ("map.mbtiles", Array("SQLite format 3\0".utf8), nil),
+            ("live.db-wal", [0x37, 0x7F, 6, 0x82, 0], .database),
+            ("live-journal", [0xD9, 0xD5, 5, 0xF9, 0], .database),
+            ("live.db-journal", [0, 0, 0, 0], .database), ("app.sqlite.xz", [0xFD, 0x37, 0], .database),
+            ("app.db.zst", [0x28, 0xB5, 0], .database), ("core.db.tar.xz", [0xFD, 0x37, 0], nil),
+            ("1f-primary.sqlite.xz", [0xFD, 0x37, 0], nil),
             ("shop.sql.xz", [0xFD, 0x37, 0], .database), ("schema.sql.xz", [0xFD, 0x37, 0], nil),
             ("ssh", Array("\u{7F}ELF\0\n-----BEGIN OPENSSH PRIVATE KEY-----\n".utf8), nil),
         ] as [(String, [UInt8], Privacy?)])

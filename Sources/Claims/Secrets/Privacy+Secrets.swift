@@ -24,9 +24,11 @@ extension Privacy {
         }
         // KeePass.
         if head.starts(with: [0x03, 0xD9, 0xA2, 0x9A]) { return .passwords }
-        if head.begins("SQLite format 3\0") {
-            // Maps and the indexes of package repositories are published in this format.
-            return name.has("mbtiles gpkg primary filelists other") ? nil : .database
+        // SQLite keeps rows in its write-ahead log and in its journal too.
+        if head.begins("SQLite format 3\0") || head.starts(with: [0x37, 0x7F, 0x06])
+            || head.starts(with: [0xD9, 0xD5, 0x05, 0xF9])
+        {
+            return name.isOfPublicDatabase ? nil : .database
         }
         let isDump =
             head.begins("PGDMP") || head.begins("toc.dat\0") || head.begins("REDIS00")
@@ -41,7 +43,10 @@ extension Privacy {
             return text?.isPublicKey == true ? nil : .privateKey
         }
         if name.format == "kdbx" { return .passwords }
-        return name.format == "sql" && name.isPacked && !name.isOfSchema ? .database : nil
+        // A journal may begin with zeros.
+        let isJournal = text == nil && name.format.hasSuffix("-journal")
+        let isPacked = name.isPacked && (name.format == "sql" && !name.isOfSchema || name.isOfDatabaseFile)
+        return isPacked || isJournal && !name.isOfPublicDatabase ? .database : nil
     }
 
     /// PKCS #1, #8 and #12 and SEC 1 begin with a version, and a certificate with a sequence.
@@ -74,6 +79,12 @@ extension Privacy {
 
 extension SecretName {
     var isOfSchema: Bool { has("schema structure") }
+    /// Maps and the indexes of package repositories are published as databases.
+    fileprivate var isOfPublicDatabase: Bool { has("mbtiles gpkg primary filelists other") }
+    /// The index of a repository for pacman is called like `core.db.tar.xz`.
+    fileprivate var isOfDatabaseFile: Bool {
+        (("sqlite sqlite3 dump" as StaticString).lists(format) || format == "db" && !has("tar")) && !isOfPublicDatabase
+    }
 }
 
 typealias Bytes = ArraySlice<UInt8>

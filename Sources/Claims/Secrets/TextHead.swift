@@ -87,10 +87,14 @@ struct TextHead {
             || comments.contains { marks.contains(where: $0.has) }
         // The rows may follow more tables than the head has.
         if isByTool { return hasRows || !isWhole && !name.isOfSchema }
-        // People write scripts with a few rows for their programs, and name or number them.
+        // People write scripts with a few rows for their programs, and name or number them. Dumps have dates in their
+        // names too, so a date counts as a number only before the name of a change.
+        let number = name.stem.trimmingPrefix("v").prefix { $0.isNumber || $0 == "_" }
+        let isDated = number.hasPrefix("2") && number.count(where: \.isNumber) >= 6
         let isScript =
             name.isOfSchema || name.has("migration install upgrade update init setup seed seeds example sample test")
-            || name.stem.trimmingPrefix("v").drop(while: \.isNumber).hasPrefix("_") && !name.has("backup dump")
+            || number.contains("_") && !name.has("backup dump")
+                && (!isDated || name.has("add alter change create drop fix insert remove rename up down"))
         return name.format == "sql" && !isScript && hasRows
     }
 
