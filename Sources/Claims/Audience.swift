@@ -34,6 +34,14 @@ public struct Audience: Equatable, Sendable {
             terms: replacingTerms ? terms : kept)
     }
 
+    /// The rule for other bytes under the name of a hidden file: they are hidden in the same way. They keep their own
+    /// expiry, budget and number of copies.
+    public func heldBack(like earlier: Audience) -> Audience {
+        var kept = terms
+        kept.list = terms.list ?? earlier.terms.list
+        return Audience(max(release, earlier.release), isPrivate: isPrivate || earlier.isPrivate, terms: kept)
+    }
+
     /// Whether `earlier` has a limit of which this audience says nothing.
     public func omitsLimit(of earlier: Audience) -> Bool {
         let kept = sentAgain(after: earlier)
@@ -82,5 +90,12 @@ extension [Claim] {
         let namers = Set(named.filter { $0.isLive(at: now) || $0.kind == .publication }.map(\.owner))
         return live.first { lost.contains($0.file) } ?? live.first(where: isOwn)
             ?? live.first { namers.contains($0.owner) }
+    }
+
+    /// Among all claims on a content, the operator's hidden link of that name, unless the content is public anyway.
+    public func hiddenLink(named name: String, at now: WallTime) -> Claim? {
+        let live = filter { $0.isLive(at: now) }
+        guard live.allSatisfy(\.audience.isHidden) else { return nil }
+        return live.first { $0.kind == .link && $0.owner == .nodeOperator && $0.name == name }
     }
 }

@@ -31,6 +31,7 @@ public final class Library: Sendable {
     let ownMirrors = Mutex<[MirrorSettings]>([])
     let changedAtSources = Mutex<Set<FileID>>([])
     let memberCopies = Mutex(MemberCopies())
+    private let hasCheckedExpiries = Atomic(false)
     /// By the ID of the upload.
     let uploadLocks = KeyedLocks<String>()
     /// Each account has one file hashed at a time, so that its uploads cannot take all memory.
@@ -130,6 +131,12 @@ public final class Library: Sendable {
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("record denied files") { try await saveDeniedContents() }
+        await background.attempt("let documents expire with their episodes") {
+            // Stored records may lack these expiries. Each later change keeps them up to date.
+            guard !hasCheckedExpiries.load(ordering: .relaxed) else { return }
+            try await change { $0.letCompanionsExpire(of: Set($0.index.byAccount.keys), at: self.now()) }
+            hasCheckedExpiries.store(true, ordering: .relaxed)
+        }
         await endChangedSourceFiles()
         beginKeepingMemberCopies()
         await releaseScheduled()

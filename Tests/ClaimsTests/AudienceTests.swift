@@ -26,6 +26,14 @@ import Testing
         #expect(Self.all.filter { Audience().sentAgain(after: $0) != $0 } == [])
     }
 
+    @Test func `other bytes under a name are hidden in the same way, and keep their own expiry`() {
+        for earlier in Self.all {
+            var expected = earlier
+            expected.terms.expires = Self.now
+            #expect(Audience(terms: Terms(expires: Self.now)).heldBack(like: earlier) == expected)
+        }
+    }
+
     @Test func `no sender releases a file or makes it public, and a second run changes nothing`() {
         for earlier in Self.all {
             for stated in Self.all {

@@ -25,6 +25,12 @@ import Testing
         #expect(throws: AdminError.self) { try PathChoice.all(including: [pattern], excluding: [], in: "anna/") }
     }
 
+    @Test func `is the first reading that stands for a file`() {
+        let readings = [["a", "*/a"], ["b", "*/b"], ["../c", "sub"], ["c", "*/c"], ["."]]
+        let meant = readings.map { PathChoice.first(of: $0, matching: ["a", "sub/a", "sub/b"]) }
+        #expect(meant == ["a", "*/b", "sub", nil, nil])
+    }
+
     @Test func `is written so that a shell passes it on`() {
         #expect(
             PathChoice.options(["-a", "it's $HOME"], isIncluded: false) == #"--exclude ./-a --exclude 'it'\''s $HOME'"#)

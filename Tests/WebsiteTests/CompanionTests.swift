@@ -1,6 +1,7 @@
 import Catalogue
 import Operations
 import Primitives
+import Storage
 import Synchronization
 import Testing
 
@@ -33,6 +34,18 @@ struct CompanionTests {
         #expect(postings.filter { $0.expires == nil }.map(\.name) == ["other.vtt"])
         try await olga.submitParts(page, ["days": "never"])
         #expect(live(after: later) == all)
+    }
+
+    @Test func `gets the expiry that its stored record lacks`() async throws {
+        try await olga.publish("one.mp3", "sound", ["days": "1"])
+        try await olga.publish("one.vtt", "words")
+        var records = site.library.records
+        for id in records.publications.all.map(\.id) { records.publications[id]?.endsWithEpisode = nil }
+        try site.database.write(website: records.takeChanges())
+        let restarted = try await Site(after: site)
+        #expect(restarted.library.records.publications.all.count { $0.expires == nil } == 1)
+        await restarted.library.maintain()
+        #expect(restarted.library.records.publications.all.allSatisfy { $0.expires != nil })
     }
 
     @Test func `keeps an expiry of its own`() async throws {

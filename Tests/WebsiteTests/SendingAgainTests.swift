@@ -65,7 +65,7 @@ struct SendingAgainTests {
     @Test func `finds a draft behind a later file of its name, and in another collection`() async throws {
         for title in ["Day", "Night"] { try await olga.submit("/-/feeds", ["title": title, "kind": "show"]) }
         try await olga.publish("one.mp3", "sound", ["audience": "draft", "collection": "day"])
-        try await olga.publish("one.mp3", "other")
+        try await olga.submitParts(olga.publish("one.mp3", "other").page, ["audience": "everybody"])
         try await olga.publish("one.mp3", "sound")
         try await olga.publish("one.mp3", "sound", ["collection": "night"])
         #expect(Set(live.map { "\($0.collection ?? "") \($0.isListed)" }) == ["day false", "night false", " true"])
@@ -101,6 +101,105 @@ struct SendingAgainTests {
         #expect(files.map(\.isPrivate) == [true, true, true, false] && Set(files).count == 2)
     }
 
+    private static let hiding = [["audience": "private"], ["audience": "draft"], ["date": "2090-01-01T10:00"]]
+
+    @Test(arguments: hiding, [Way.postAs, .put, .upload, .resumable])
+    func `holds back other bytes under a name that is held back`(limit: [String: String], way: Way) async throws {
+        try await olga.submitParts("/-/files", limit, others: [("one.mp3", "sound")])
+        let (audience, terms) = (live[0].audience, Array(postings.values))
+        #expect([.ok, .created].contains(try await send("other", by: way)))
+        #expect(live.map(\.audience) == [audience, audience] && Array(postings.values) == terms + terms)
+        #expect(try await olga.put("/olga/one.mp3", "third").fields["Potluck-Held-Back"] == "?1")
+        let link = try await post("fourth", as: "one.mp3")
+        #expect(link.isHeldByName && link.posting.audience.list == [])
+    }
+
+    @Test(arguments: hiding, [false, true])
+    func `corrects an episode that is held back`(limit: [String: String], isByPUT: Bool) async throws {
+        try await olga.submitParts("/-/files", limit, others: [("one.mp3", "sound")])
+        let before = live[0]
+        if isByPUT {
+            #expect(try await olga.put("/olga/one.mp3?correction", "better").fields["Potluck-Held-Back"] == "?1")
+        } else {
+            var request = StableNameRequest(
+                name: "olga/one.mp3", file: try await post("better", as: "one.mp3", correcting: true).posting.file)
+            request.isCorrection = true
+            _ = try await site.website.assign(request)
+        }
+        let after = live.filter(\.standsAlone)
+        #expect(after.map(\.id) == [before.id] && after.map(\.audience) == [before.audience])
+        #expect(after.map(\.length) == [ByteCount(6)] && live.allSatisfy(\.claim.audience.isHidden))
+    }
+
+    @Test func `lets another transcript appear with its private episode`() async throws {
+        let page = try await olga.publish("one.mp3", "sound").page
+        try await olga.submitParts(page, ["audience": "private"])
+        for text in ["words", "better words"] { try await olga.publish("one.vtt", text) }
+        #expect(live.count(where: \.isListed) == 0)
+        try await olga.submitParts(page, ["audience": "everybody"])
+        #expect(live.count(where: \.isListed) == 3)
+    }
+
+    @Test(arguments: hiding, ["one.mp3", "one.txt", "one.en.vtt"])
+    func `refuses a folder with a file that would be held back alone`(limit: [String: String], path: String)
+        async throws
+    {
+        try await olga.submitParts("/-/files", limit, others: [("one.mp3", "sound")])
+        let file = try await stage("other", as: path)
+        #expect(site.node.reading().posting(here: file)?.audience.list == [])
+        await #expect(throws: AdminError.self) { try await postFolder([path: file]) }
+        #expect(try await postFolder(["two.txt": file, "old/" + path: file]).added == 2)
+    }
+
+    @Test(arguments: hiding + [[:]])
+    func `ends the paths of an episode that is hidden or withdrawn`(limit: [String: String]) async throws {
+        let page = try await olga.publish("one.mp3", "sound").page
+        var files: [String: FileID] = [:]
+        for (path, text) in ["one.mp3": "sound", "one.vtt": "words", "one.zip": "tracks", "two.vtt": "others"] {
+            files[path] = try await stage(text, as: path)
+        }
+        try await postFolder(files)
+        _ = try await limit.isEmpty ? olga.submit(page + "/withdraw") : olga.submitParts(page, limit)
+        let open = files.filter {
+            site.library.permit(for: $1, at: StableName(account: "olga", name: $0)).access.refusal == nil
+        }
+        #expect(open.keys.sorted() == ["one.zip", "two.vtt"])
+        guard !limit.isEmpty else { return }
+        let episode = try #require(live.first { $0.standsAlone })
+        #expect(try await site.library.file(at: StableName(account: "olga", name: "one.mp3")) == episode.file)
+        #expect(episode.hasLostName == nil)
+    }
+
+    @Test func `gives a private file a stable name only with --replace`() async throws {
+        let request = PostRequest(name: "one.mp3", mediaType: "audio/mpeg", length: ByteCount(5), isPrivate: true)
+        _ = try await site.library.post([(request, Array("sound".utf8))])
+        await #expect(throws: AdminError.self) { try await post("sound", as: "one.mp3") }
+        #expect(site.node.catalogue().postedCount == 1)
+        #expect(try await !post("sound", as: "one.mp3", replacing: true).posting.file.isPrivate)
+    }
+
+    @Test(arguments: [Way.postAs, .put, .upload]) func `refuses an excluded name`(way: Way) async throws {
+        try await olga.publish("one.mp3", "sound")
+        try await postFolder([:], excluding: ["*.mp3"])
+        #expect(live.count == 1)
+        try await postFolder([:], excluding: ["one.mp3"])
+        #expect((try? await send("other", by: way)) ?? .conflict == .conflict)
+        #expect(try await olga.put("/olga/a/two.mp3", "other").text.contains("is excluded"))
+        #expect(live.isEmpty)
+    }
+
+    @discardableResult
+    private func postFolder(_ files: [String: FileID], excluding paths: [String] = []) async throws -> TreeView {
+        var change = TreeChange(try TreeFolder(checking: "olga/"))
+        (change.files, change.choices) = (files, try PathChoice.all(including: [], excluding: paths, in: "olga"))
+        return try await site.website.perform(change)
+    }
+
+    private func stage(_ text: String, as name: String) async throws -> FileID {
+        let request = PostRequest(name: name, mediaType: MediaType.of(name: name), length: ByteCount(text.utf8.count))
+        return try await site.library.stage(.many([(request, Array(text.utf8))]), for: "olga")[0]
+    }
+
     private var live: [Publication] { site.library.records.publications.all.filter { !$0.isWithdrawn } }
 
     /// Who may hold each posted file, and until when.
@@ -111,9 +210,12 @@ struct SendingAgainTests {
             uniqueKeysWithValues: posted.map { ($0.file, Terms(list: $0.audience.list, expires: $0.expires)) })
     }
 
-    private func post(_ text: String, as name: String, replacing: Bool = false) async throws -> PostedLink {
+    private func post(_ text: String, as name: String, replacing: Bool = false, correcting: Bool = false) async throws
+        -> PostedLink
+    {
         var request = PostRequest(
             name: name, mediaType: "audio/mpeg", length: ByteCount(text.utf8.count), isReplacing: replacing)
+        request.isCorrection = correcting
         (request.account, request.stableName) = ("olga", StableName(account: "olga", name: name))
         return try await site.library.post([(request, Array(text.utf8))])[0]
     }

@@ -42,7 +42,8 @@ extension Library: PublishingOperations {
             let others = change.records.publications.changes.compactMap { $0.old?.claim }.filter {
                 $0.file != file && $0.isLive(at: now)
             }
-            return (meant.sorted { $0.since < $1.since } + others).map { ClaimView($0, before, snapshot) }
+            let paths = try change.endPathsWithTheirPublications()
+            return (meant.sorted { $0.since < $1.since } + others + paths).map { ClaimView($0, before, snapshot) }
         }
     }
 
@@ -97,7 +98,7 @@ extension Library: PublishingOperations {
                 posted.budgetID = link.file.id(for: claims.budgetOwner(of: link, at: now()))
             }
             posted.heldBack = post.heldBack.map { ClaimView($0, records, snapshot) }
-            posted.isRepair = post.isRepair
+            (posted.isRepair, posted.isHeldByName) = (post.isRepair, post.isHeldByName)
             posted.otherClaims = others.map { ClaimView($0, records, snapshot) }
             let files = Set(post.replaced.map(\.file)).sorted()
             posted.replacedFiles = files.filter { !$0.isPrivate } + files.filter(\.isPrivate)
@@ -114,6 +115,8 @@ extension Library: PublishingOperations {
         var heldBack: Claim?
         /// Whether the bytes of that claim were lost.
         var isRepair = false
+        /// Whether that claim only has the same name.
+        var isHeldByName = false
 
         var makesLink: Bool { arrival.claim != heldBack }
     }
@@ -133,24 +136,39 @@ extension Library: PublishingOperations {
     }
 
     /// The link waits for its stable name. If that is going to be refused, so is the link, and if the file has that name
-    /// already, the link is no wider.
+    /// already, or the name is held back, the link is no wider.
     private func post(_ link: Claim, of file: IngestedFile, for name: StableName, _ request: PostRequest) async throws
         -> LinkPost
     {
+        let files = contents.files(withContentOf: link.file)
         var earlier: Claim?
         if request.isCorrection, !name.isPath {
-            _ = try records.corrected(by: name)
+            _ = try records.corrected(by: name, at: now())
         } else {
             try await checkPath(of: name)
             earlier =
                 name.isPath
                 ? try await liveClaims(on: link.file).first { $0.owner == link.owner && $0.key == name.name }
-                : try records.publication(of: contents.files(withContentOf: link.file), named: name, at: now()).map {
+                : try records.publication(of: files, named: name, at: now()).map {
                     // What it gets from its episode must not become its own.
                     var claim = $0.claim
                     claim.terms = $0.terms
                     return claim
                 }
+        }
+        if earlier == nil, let held = records.holdingBack(name, at: now()) {
+            var key = held.file.isPrivate ? PrivateLink(withNewKeyTo: link.file) : nil
+            if files.contains(held.file) { key = privateLinks[held.file] }
+            var claim = link
+            (claim.file, claim.isUnreleased) = (key?.file ?? link.file, true)
+            claim.terms = link.audience.heldBack(like: held.audience).terms
+            return LinkPost(
+                arrival: Arrival(file: file, link: key, claim: claim), isReplacing: request.isReplacing,
+                heldBack: held.claim, isHeldByName: true)
+        }
+        if earlier == nil, !request.isReplacing {
+            let claims = try await database.perform { try $0.claims(onEach: files) }.flatMap(\.self)
+            guard claims.hiddenLink(named: link.name, at: now()) == nil else { throw AdminError.hiddenLink }
         }
         var claim = earlier.map { link.sentAgain(after: $0, replacingTerms: request.isReplacing) } ?? link
         let hidden = earlier.flatMap { $0.kind == .publication && $0.audience.isHidden ? $0 : nil }

@@ -69,7 +69,9 @@ struct Transaction {
     /// Called once, at the end.
     mutating func writeRecords() throws {
         records.letCompanionsFollow()
-        records.letCompanionsExpire(at: now)
+        records.letCompanionsExpire(
+            of: Set(records.publications.changes.compactMap { ($0.new ?? $0.old)?.account }), at: now)
+        try endPathsWithTheirPublications()
         records.releaseImagesWithTheirEpisodes()
         for (old, new) in records.publications.changes where old?.claim != new?.claim {
             if let old { try remove(old.claim) }

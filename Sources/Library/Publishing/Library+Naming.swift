@@ -17,23 +17,26 @@ extension Library {
             let link = try change.takeLink(to: request.file, for: name.account)
             let isCorrection = request.isCorrection == true
             let earlier = isCorrection ? nil : try change.records.publication(of: files, named: name, at: change.now)
-            guard !link.audience.isHidden || earlier?.audience.isHidden == true else {
+            let old = isCorrection && !name.isPath ? try change.records.corrected(by: name, at: change.now) : nil
+            let held = earlier == nil ? change.records.holdingBack(name, at: change.now) : nil
+            guard !link.audience.isHidden || (earlier ?? held)?.audience.isHidden == true else {
+                throw AdminError.hiddenLink
+            }
+            guard held?.file.isPrivate ?? link.file.isPrivate == link.file.isPrivate else {
                 throw AdminError(
-                    .conflict,
-                    "This file is posted only for some people or nodes, and a stable name would show it to all; "
-                        + "post it again with --replace.")
+                    .conflict, "“\(name.description.excerpt)” has another audience; post the file again with --as.")
             }
             if name.isPath {
                 try self.place(link, at: name, replacingTerms: replacesTerms, snapshot, in: &change)
                 return nil
             }
-            let old = isCorrection ? try change.records.corrected(by: name) : nil
             var new = Publication(
                 of: link, length: file.length, by: name.account,
                 named: old?.name(forFileCalled: link.postedName) ?? name.name,
                 role: .listed, at: change.now)
             (new.title, new.summary) = (title, summary)
             change.records.note(originalName: link.postedName, in: &new)
+            if let held { new.holdBack(like: held) }
             guard let old else {
                 try change.paths(of: name.account).check(adding: name.name)
                 return try change.records.add(new, withContent: files, replacingTerms: replacesTerms, at: change.now)
@@ -116,4 +119,8 @@ extension Transaction {
 
 extension AdminError {
     public static let notPosted = AdminError(.unknown, "This file is not posted here; post it first.")
+    static let hiddenLink = AdminError(
+        .conflict,
+        "This file is posted only for some people or nodes, and a stable name would show it to all; "
+            + "post it again with --replace.")
 }

@@ -52,12 +52,20 @@ extension Library {
             let hashed = try await hashingLocks.perform(for: [account]) {
                 try await Intake(folder: folder, contents: self.contents).take(file.bytes, length: file.length)
             }
-            let link = options.isPrivate ? PrivateLink(withNewKeyTo: hashed.digests.fileID) : nil
+            var link = options.isPrivate ? PrivateLink(withNewKeyTo: hashed.digests.fileID) : nil
             var new = try await publication(of: link?.file ?? hashed.digests.fileID, file, for: account, with: options)
             adjust(&new)
             let files = contents.files(withContentOf: hashed.digests.fileID)
             var claim = new.claim
             if options.replaces == nil {
+                let name = StableName(account: account, name: new.name)
+                if new.isListed, new.episode?.guid == nil, let earlier = records.holdingBack(name, at: now()),
+                    try records.publication(of: files, named: name, at: now()) == nil
+                {
+                    link = earlier.file.isPrivate ? PrivateLink(withNewKeyTo: new.file) : nil
+                    new.file = link?.file ?? new.file
+                    new.holdBack(like: earlier)
+                }
                 // The bytes must not be posted for a wider audience even for a moment.
                 claim = try records.resolving(new, withContent: files, at: now()).claim
                 if claim.file.isPrivate { (new.file, new.role) = (claim.file, new.role == .image ? .image : .unlisted) }

@@ -70,6 +70,7 @@ public struct Publication: StoredRecord {
     /// True for an image that only drafts have had, and for a replaced file of an episode that is or was a draft.
     var isOfDraft: Bool?
     /// True for a companion that was a draft, or private, while its episode was not. It does not appear with that episode.
+    /// False for one that is held back like an earlier file of its name which does appear.
     var staysDraft: Bool?
     /// True if a file of the account's tree has taken the stable name.
     var hasLostName: Bool?

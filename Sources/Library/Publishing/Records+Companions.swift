@@ -126,7 +126,7 @@ extension Records {
     private mutating func noteOwnDrafts(meeting new: Publication, among namesakes: [Publication]) {
         let companions = Companions(among: namesakes)
         for draft in new.isEpisode ? namesakes : [new] where draft.hold == .draft && draft.isDocument {
-            guard let episode = companions.episode(of: draft), episode.role == .unlisted,
+            guard draft.staysDraft == nil, let episode = companions.episode(of: draft), episode.role == .unlisted,
                 [episode.id, draft.id].contains(new.id)
             else { continue }
             publications[draft.id]?.staysDraft = true

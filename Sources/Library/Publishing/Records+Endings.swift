@@ -21,8 +21,7 @@ extension Records {
     }
 
     /// Gives documents, images and attachments the expiry of the last episode that needs them.
-    mutating func letCompanionsExpire(at now: WallTime) {
-        let accounts = Set(publications.changes.compactMap { ($0.new ?? $0.old)?.account })
+    mutating func letCompanionsExpire(of accounts: Set<String>, at now: WallTime) {
         guard !accounts.isEmpty else { return }
         let live = publications.all.filter { accounts.contains($0.account) && !$0.isWithdrawn }
         guard live.contains(where: { $0.expires != nil }) else { return }

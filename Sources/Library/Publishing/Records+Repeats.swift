@@ -28,6 +28,18 @@ extension Records {
         return live.compactMap { each in rank(each).map { (each, $0) } }.min { $0.1 < $1.1 }?.0
     }
 
+    /// The publications of this name that have not ended, the newest first.
+    func publications(named name: StableName, at now: WallTime) -> [Publication] {
+        (index.byAccount[name.account] ?? []).filter {
+            $0.standsAlone && $0.firstName ?? $0.name == name.name && !$0.hasEnded(at: now)
+        }
+    }
+
+    /// The newest publication of this name, if it is not public. Other bytes under the name are held back like it.
+    func holdingBack(_ name: StableName, at now: WallTime) -> Publication? {
+        publications(named: name, at: now).first.flatMap { $0.isListed ? nil : $0 }
+    }
+
     /// What a new publication becomes. If it repeats an earlier one, it is that one with the new texts, so that feeds do
     /// not list the file twice; in another collection, or after another file of its name, it only takes over its limits.
     func resolving(_ new: Publication, withContent files: [FileID], replacingTerms: Bool = false, at now: WallTime)
@@ -86,6 +98,12 @@ extension Publication {
             case .draft: .draft
             }
         return Audience(release, isPrivate: file.isPrivate, terms: terms)
+    }
+
+    /// The caller gives the file a key if the earlier one has a key.
+    mutating func holdBack(like earlier: Publication) {
+        (role, staysDraft) = (earlier.role, earlier.staysDraft == true)
+        take(audience.heldBack(like: earlier.audience))
     }
 
     /// Only a listed publication can wait.

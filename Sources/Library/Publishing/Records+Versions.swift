@@ -1,7 +1,7 @@
 import Catalogue
 import Claims
 public import Operations
-import Primitives
+public import Primitives
 
 // A publication can get another file. The earlier file then gets a record of its own.
 extension Records {
@@ -56,17 +56,16 @@ extension Records {
     }
 
     /// The publication whose file a correction under this name replaces.
-    public func corrected(by name: StableName) throws(AdminError) -> Publication {
-        guard
-            !(index.byAccount[name.account] ?? []).contains(where: {
-                !$0.isListed && $0.standsAlone && !$0.isWithdrawn && $0.firstName ?? $0.name == name.name
-            })
-        else {
+    public func corrected(by name: StableName, at now: WallTime) throws(AdminError) -> Publication {
+        let namesakes = publications(named: name, at: now)
+        let hidden = namesakes.filter { !$0.isListed }
+        guard hidden.isEmpty || hidden.count == namesakes.count else {
             throw AdminError(
                 .conflict,
-                "An episode that is not public has this name; replace the file on the page of the one that you mean.")
+                "A public episode and one that is not public have this name; replace the file on the page of the one "
+                    + "that you mean.")
         }
-        guard let old = index.byName[name], !old.isWithdrawn else { throw name.nothingToCorrect }
+        guard let old = hidden.first ?? index.byName[name], !old.isWithdrawn else { throw name.nothingToCorrect }
         return old
     }
 

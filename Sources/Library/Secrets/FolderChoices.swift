@@ -35,8 +35,26 @@ public struct FolderChoices: Sendable {
     }
 
     public func perform(_ request: SecretsRequest) async throws -> SecretsView {
-        let choices = try PathChoice.all(including: request.include ?? [], excluding: request.exclude ?? [])
-        let (byOwner, sources) = (Dictionary(grouping: choices, by: \.owner), library.sources.settings)
+        let sources = library.sources.settings
+        var (excluded, remarks) = ([String](), [String]())
+        // A user may also type a path on the disk, or the name alone of a file in a subfolder.
+        for typed in request.exclude ?? [] {
+            let inSources = sources.sorted { $0.key < $1.key }.compactMap { name, source in
+                source.folder.flatMap { pathSegments(of: typed, in: $0) }.map { TreePath.composed([name] + $0) }
+            }
+            let path = typed.hasPrefix("/") ? inSources.first ?? typed : typed
+            let segments = TreePath.segments(of: path)
+            let owner = segments.first ?? ""
+            let readings = [path] + (segments.count == 2 ? ["\(owner)/*/\(segments[1])"] : [])
+            let meant = try await PathChoice.first(of: readings, matching: paths(of: owner, with: segments.dropFirst()))
+            excluded += [path, meant].compactMap(\.self)
+            guard meant == nil else { continue }
+            remarks.append(
+                "“\(typed.excerpt)” matches no file, so nothing is withdrawn for it; check the path. The choice counts for later files."
+            )
+        }
+        let choices = try PathChoice.all(including: request.include ?? [], excluding: excluded)
+        let byOwner = Dictionary(grouping: choices, by: \.owner)
         for owner in byOwner.keys
         where sources[owner].map({ $0.folder == nil }) ?? library.read({ $0.accounts[owner] == nil }) {
             throw AdminError(
@@ -44,7 +62,6 @@ public struct FolderChoices: Sendable {
                 "There is no account or folder source “\(owner.excerpt)”; begin each path with one, as in project/notes.txt."
             )
         }
-        var remarks: [String] = []
         for (owner, choices) in byOwner.sorted(by: { $0.key < $1.key }) {
             remarks += try await choose(choices, for: owner, at: sources[owner]?.folder)
         }
@@ -55,6 +72,7 @@ public struct FolderChoices: Sendable {
 
     public func view(withHeldBack: Bool) async throws -> SecretsView {
         var view = SecretsView()
+        await library.secrets.catchUp(with: library, within: .seconds(5))
         view.exposed = try await library.secrets.report(on: library)
         let (records, sources) = (library.records, library.sources.settings)
         view.choices = records.pathChoices.all.filter { $0.place == nil || $0.place == sources[$0.owner]?.folder }
@@ -67,9 +85,24 @@ public struct FolderChoices: Sendable {
         return view
     }
 
-    /// Lets `status` see that a named file is gone. It waits only briefly, since a disk may hang.
-    public func reportAgain() async {
-        await Task { try? await library.secrets.report(on: library) }.wait(until: .now + .seconds(1))
+    /// Lets `status` see the files that have just come or gone.
+    public func reportAgain() async { await library.secrets.catchUp(with: library, within: .seconds(1)) }
+
+    /// What an account or a source has, with its name.
+    /// - Parameter wanted: a path that is found even in a source that is too large to be listed.
+    private func paths(of owner: String, with wanted: ArraySlice<String>) async throws -> [String] {
+        if let origin = library.sources.folderOrigin(of: owner) {
+            return (try? await origin.paths(with: Array(wanted))) ?? []
+        }
+        let names = library.read { $0.index.byAccount[owner] ?? [] }.filter { $0.standsAlone && !$0.isWithdrawn }
+        return try await treePaths(of: owner) + names.map { "\(owner)/\($0.firstName ?? $0.name)" }
+    }
+
+    /// Also those of the replaced and deleted files that are still kept.
+    private func treePaths(of account: String) async throws -> [String] {
+        try await Self.disk.perform { [library] in
+            try library.trees.spareReader().files(of: account, addedAfter: 0).files.map { "\(account)/\($0.path)" }
+        }
     }
 
     /// - Parameter place: the folder of a source; nil for an account.
@@ -91,7 +124,7 @@ public struct FolderChoices: Sendable {
         let isEnded: @Sendable (String) -> Bool = { new.includes($0) != nil && all.includes($0) == false }
         let ended =
             place == nil
-            ? try await withdraw(from: owner, where: isEnded)
+            ? try await withdraw(from: owner, named: Set(new.map(\.pattern)), where: isEnded)
             : try await library.sources.paths(of: owner).end(where: isEnded)
         // A mirror may have a source's file that no reader has asked this node for.
         CopiesAtMirrors.current?.note(
@@ -101,20 +134,28 @@ public struct FolderChoices: Sendable {
         return ended.isEmpty ? [] : [said]
     }
 
-    /// Also ends the replaced and deleted files that are still kept for these paths.
-    private func withdraw(from account: String, where isEnded: @escaping @Sendable (String) -> Bool) async throws
-        -> [String]
-    {
-        let paths = try await Self.disk.perform { [library] in
-            let files = try library.trees.spareReader().files(of: account, addedAfter: 0).files
-            return Set(files.lazy.map { "\(account)/\($0.path)" }.filter(isEnded)).sorted()
-        }
+    /// Ends paths and public publications. A pattern for a folder's files must not cost a show its episodes, so these end
+    /// only if they are named exactly.
+    private func withdraw(
+        from account: String, named exactly: Set<String>, where isEnded: @escaping @Sendable (String) -> Bool
+    ) async throws -> [String] {
+        let paths = Set(try await treePaths(of: account).filter(isEnded)).sorted()
         for path in paths {
             var change = TreeChange(try TreeFolder(checking: path))
             (change.deletes, change.keeps) = (true, .zero)
             _ = try await library.apply(change)
         }
-        return paths
+        let names = try await library.change { records in
+            (records.index.byAccount[account] ?? []).compactMap { each -> String? in
+                let name = "\(account)/\(each.firstName ?? each.name)"
+                guard each.isListed, !each.isWithdrawn, isEnded(name), !each.isEpisode || exactly.contains(name) else {
+                    return nil
+                }
+                records.withdraw(each.id)
+                return name
+            }
+        }
+        return Set(paths + names).sorted()
     }
 }
 

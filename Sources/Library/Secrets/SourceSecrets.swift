@@ -9,8 +9,8 @@ final class SourceSecrets: Sendable {
     /// What counts for a source at one moment.
     struct Terms: Sendable {
         var choices: [PathChoice] = []
-        /// Whether a path was served before sources held secrets back.
-        var isInherited: @Sendable (String) -> Bool = { _ in false }
+        /// Whether the file at a path, last changed at this time, was served before sources held secrets back.
+        var isInherited: @Sendable (String, WallTime) -> Bool = { _, _ in false }
     }
 
     typealias Lookup = @Sendable (_ source: String, _ folder: String) -> Terms
@@ -36,7 +36,7 @@ final class SourceSecrets: Sendable {
             let paths = (given == segments ? [segments] : [segments, given]).map { TreePath.composed([source] + $0) }
             let choices = paths.compactMap(terms.choices.includes)
             guard choices.isEmpty else { return choices.contains(false) ? .excluded : nil }
-            return terms.isInherited(paths[0]) ? nil : try secret(in: file, called: segments.last ?? "")
+            return terms.isInherited(paths[0], file.changedAt) ? nil : try secret(in: file, called: segments.last ?? "")
         }
     }
 

@@ -17,7 +17,13 @@ extension Library {
 
     public func file(at name: StableName) async throws -> FileID {
         let stored = StableName(account: name.account, name: TreePath.composed([name.name]))
-        if let file = try await trees.files(at: stored).files.first { return file.file }
+        let file = try await trees.files(at: stored).files.first?.file
+        if file.map({ permit(for: $0, at: stored).access.refusal != nil }) ?? true,
+            let held = records.holdingBack(name, at: now())
+        {
+            return held.file
+        }
+        if let file { return file }
         guard let file = try? await sources.paths(of: name.account).postedFile(at: stored.name) else {
             throw AdminError(.unknown, "No file has the path “\(name.description.excerpt)”.")
         }
@@ -46,12 +52,13 @@ extension Library {
         let ids = try await receive(upload) { files in
             let unpublished = (records.index.byAccount[name] ?? []).filter { !$0.isWithdrawn && $0.audience.isHidden }
             let hidden = Set(unpublished.map { privateLinks[$0.file]?.content ?? $0.file })
+            let stems = Set(unpublished.map { $0.name.prefix { $0 != "." } })
             let arrivals = zip(files, requests).map { file, request in
                 var claim = Claim(
                     on: file.digests.fileID, by: .account(name), .path, key: "", name: request.name,
                     mediaType: request.mediaType, terms: Terms(copies: request.replicas), since: now())
-                // Its path may be refused, so members learn nothing yet of a file that the account holds back.
-                claim.isUnreleased = hidden.contains(claim.file)
+                // Its path may be refused, so members learn nothing yet of a file that the account may hold back.
+                claim.isUnreleased = hidden.contains(claim.file) || stems.contains(request.name.prefix { $0 != "." })
                 return Arrival(file: file, link: nil, claim: claim)
             }
             try await admit(arrivals) { try $0.stage(arrivals, for: name, until: $0.now + Self.stagingTime) }
@@ -163,26 +170,34 @@ extension Library {
         return view
     }
 
-    /// By path, the claims of the publications with the same name and content. A path is public, so none may be hidden.
+    /// By path, the claims of the publications with the same name and content. A path is public, so it is refused where a
+    /// single file would be held back.
     private func publications(
         repeatedBy files: [String: FileID], of account: String, _ records: Records, at now: WallTime
     )
         throws -> [String: Claim]
     {
+        let own = records.index.byAccount[account] ?? []
+        let names = Set(own.flatMap { [$0.firstName ?? $0.name, $0.name] })
+        let companions = Companions(among: own.filter { !$0.hasEnded(at: now) })
         var claims: [String: Claim] = [:]
-        for path in Set((records.index.byAccount[account] ?? []).flatMap { [$0.firstName ?? $0.name, $0.name] })
-            .sorted()
-        {
-            guard let file = files[path], case let name = StableName(account: account, name: path),
-                let earlier = try records.publication(of: contents.files(withContentOf: file), named: name, at: now)
+        for path in own.isEmpty ? [] : files.keys.sorted() {
+            guard let file = files[path], case let name = StableName(account: account, name: path), !name.isPath
             else { continue }
-            guard !earlier.audience.isHidden else {
+            var earlier: Publication?
+            if names.contains(path) {
+                earlier = try records.publication(of: contents.files(withContentOf: file), named: name, at: now)
+            }
+            let deciding =
+                earlier ?? (names.contains(path) ? records.holdingBack(name, at: now) : nil)
+                ?? companions.episode(of: Publication(at: name, file, since: now))
+            if let deciding, deciding.audience.isHidden {
                 throw AdminError(
                     .conflict,
-                    "“\(name.description.excerpt)” is not public, and this folder would show it to all; publish it on "
-                        + "its page, or take it out of the folder.")
+                    "“\(account)/\(deciding.name.excerpt)” is not public, and this folder would show “\(path.excerpt)” "
+                        + "to all; publish it on its page, or take “\(path.excerpt)” out of the folder.")
             }
-            claims[path] = earlier.claim
+            claims[path] = earlier?.claim
         }
         return claims
     }

@@ -4,7 +4,8 @@ import Primitives
 import Storage
 
 /// Keeps a name of an account from becoming a file and a folder at once: the file would hide the folder, and no mirror
-/// could store both. A name that is both already can go on being used.
+/// could store both. A name that is both already can go on being used. Every way in asks this, so it also refuses the
+/// paths that are excluded.
 struct PathCheck {
     private let account: String
     private let records: Records
@@ -28,6 +29,14 @@ struct PathCheck {
     /// - Parameter kept: the present files that stay, at least those below the new paths.
     func check(adding paths: Set<String>, keeping kept: [TreeFile], ending ended: Set<String>) throws {
         guard !paths.isEmpty else { return }
+        let choices = records.choices(of: account)
+        if let path = paths.lazy.map({ [account] in "\(account)/\($0)" }).first(where: { choices.includes($0) == false }
+        ) {
+            throw AdminError(
+                .conflict,
+                "“\(path.excerpt)” is excluded, so no file can have that name; choose another, or let the node's owner "
+                    + "run `\(program) secrets \(PathChoice.options([path], isIncluded: true))`.")
+        }
         let keptFolders = Set(kept.lazy.flatMap { Self.folders(above: $0.path) })
         for path in paths.filter({ keptFolders.contains($0) || isCollection($0) }).sorted()
         where try isFolder(path) && !isFile(path) {
@@ -71,7 +80,7 @@ struct PathCheck {
 }
 
 extension Library {
-    /// Refuses the name of a folder, or one below a file, before any bytes are kept for it.
+    /// Refuses the name of a folder, one below a file, or an excluded one, before any bytes are kept for it.
     public func checkPath(of name: StableName) async throws {
         try await database.perform { [self] in
             try PathCheck(of: name.account, records, in: $0, at: now()).check(adding: name.name)

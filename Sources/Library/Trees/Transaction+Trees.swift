@@ -45,6 +45,38 @@ extension Transaction {
         }
     }
 
+    /// One name has one audience. So a publication that is hidden or withdrawn takes with it the path that has its name
+    /// and one of its files, and the paths of the documents that accompany no other public episode.
+    /// - Returns: the claims that have ended.
+    @discardableResult
+    mutating func endPathsWithTheirPublications() throws -> [Claim] {
+        var ended: [Claim] = []
+        for case (let old?, let new?) in records.publications.changes
+        where old.isListed && !old.isWithdrawn && (!new.isListed || new.isWithdrawn)
+            && records.trees[old.account] != nil
+        {
+            let (name, own) = (old.firstName ?? old.name, records.publications.all.filter { $0.account == old.account })
+            let others = own.filter { $0.isListed && !$0.hasEnded(at: now) }
+            let files = [old.file] + own.filter { $0.replacedIn == old.id }.map(\.file)
+            for file in files where !others.contains(where: { $0.file == file && $0.firstName ?? $0.name == name }) {
+                guard let claim = try liveClaim(on: file, at: name, of: old.account) else { continue }
+                records.publications[old.id]?.hasLostName = nil
+                ended.append(claim)
+            }
+            let start = (old.originalName ?? old.name).withoutExtension
+            for path in old.isEpisode ? try database.treeFiles(of: old.account, withEndingsAfter: start) : [] {
+                let document = Publication(at: StableName(account: old.account, name: path.path), path.file, since: now)
+                guard Companions(among: [old]).episode(of: document) != nil,
+                    Companions(among: others).episode(of: document) == nil,
+                    let claim = try liveClaim(on: path.file, at: path.path, of: old.account)
+                else { continue }
+                ended.append(claim)
+            }
+        }
+        for claim in ended { try withdraw(claim) }
+        return ended
+    }
+
     /// Ends the wait of files that have their paths now. Returns how many have waited.
     mutating func endStaging(of files: Set<FileID>, by account: String) throws -> Int {
         let staged = try database.takeStaged(among: files, of: account)
@@ -74,5 +106,14 @@ extension Claim {
         (claim.owner, claim.kind, claim.key) = (.account(account), .path, path)
         claim.name = TreePath.segments(of: path).last ?? name
         return claim
+    }
+}
+
+extension Publication {
+    /// What the file at a path would be if it had been sent alone.
+    init(at path: StableName, _ file: FileID, since time: WallTime) {
+        self.init(
+            id: "", account: path.account, file: file, name: path.name, mediaType: MediaType.of(name: path.name),
+            length: .zero, postedAt: time)
     }
 }

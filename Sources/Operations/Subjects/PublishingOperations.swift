@@ -36,6 +36,8 @@ public struct PostedLink: Sendable {
     public var heldBack: ClaimView?
     /// Whether the post has only brought back the lost bytes of that claim.
     public var isRepair = false
+    /// Whether that claim only has the same name.
+    public var isHeldByName = false
 
     public init(_ posting: Posting) { (self.posting, expires, budgetID) = (posting, posting.expires, posting.file) }
 }
@@ -137,7 +139,8 @@ extension NodeSnapshot {
         if let account = posted.account { view.link += "?by=\(account)" }
         view.otherClaims = posted.otherClaims.isEmpty ? nil : posted.otherClaims
         if let claim = posted.heldBack {
-            (view.link, view.heldBack, view.isPrivate) = (claim.link, claim, posting.file.isPrivate ? true : nil)
+            (view.heldBack, view.isPrivate) = (claim, posting.file.isPrivate ? true : nil)
+            if posted.isHeldByName { view.isHeldByName = true } else { view.link = claim.link }
             view.repaired = posted.isRepair ? claim : nil
         }
         view.budget = facts.budgets[posted.budgetID]

@@ -196,6 +196,8 @@ public struct PostedView: Codable, Equatable, Sendable {
     public var formats: FormatLinks?
     /// Set if the content was here already for a narrower audience, which it keeps. `link` is then the earlier one.
     public var heldBack: ClaimView?
+    /// True if `heldBack` only has the same stable name, otherwise nil. `link` is then the new file's.
+    public var isHeldByName: Bool?
     /// The same claim, if its file was lost, and the post has brought back its bytes.
     public var repaired: ClaimView?
 }

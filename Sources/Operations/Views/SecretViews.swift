@@ -25,6 +25,13 @@ public struct PathChoice: Codable, Equatable, Sendable {
         return all.sorted { $0.exactness < $1.exactness }
     }
 
+    /// Of several readings of what a user has typed, the first that stands for one of these paths.
+    public static func first(of readings: [String], matching paths: [String]) -> String? {
+        readings.first { text in
+            (try? all(including: [text], excluding: []))?.contains { paths.contains(where: $0.matches) } == true
+        }
+    }
+
     /// The account or the source.
     public var owner: String { TreePath.segments(of: pattern).first ?? "" }
 

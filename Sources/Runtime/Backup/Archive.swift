@@ -22,7 +22,8 @@ struct Archive {
         .unusable,
         "This file is not a backup of a node, or only a part of one; give one that `\(program) backup` has written.")
 
-    /// Extracts everything into an empty directory, and returns the paths of the files within it.
+    /// Extracts everything into an empty directory, and returns the paths of the files within it. They have the date of the
+    /// backup.
     @discardableResult
     func extract(into directory: String) throws -> [String] {
         let unpacking = Result { try unpack(into: directory) }
@@ -51,7 +52,8 @@ struct Archive {
         guard compression != nil || bytes.dropFirst(257).starts(with: "ustar".utf8) else { throw Self.notABackup }
         // tar refuses paths that lead out of the directory. Ignoring zeros makes it read its input to the end.
         let command = [
-            "tar", "--extract", "--file=-", "--directory=\(directory)", "--no-same-owner", "--ignore-zeros", "--touch",
+            "tar", "--extract", "--file=-", "--directory=\(directory)", "--no-same-owner", "--ignore-zeros",
+            "--warning=no-timestamp",
         ]
         try Filter(command + (compression.map { ["--\($0.rawValue)"] } ?? [])).run { input in
             while !bytes.isEmpty {

@@ -72,10 +72,16 @@ extension LocalNode {
             // The posted files are unpacked on the disk where they stay, which may not be that of the rest.
             return try withPrivateFolder(at: folder.path + "/restoring") { unpacked in
                 let entries = try unpack(unpacked).filter { !$0.hasPrefix("files/") }
+                let written =
+                    switch origin {
+                    case .backup: Database.lastWritten(at: DataDirectory(named: unpacked).databasePath)
+                    case .vault(let version, _, _): version.note.readAt as WallTime?
+                    }
                 return try withPrivateFolder(at: data + "/restoring") { draft in
                     for name in entries { try move("\(unpacked)/\(name)", to: "\(draft)/\(name)") }
                     let node = try prepare(
-                        DataDirectory(existing: draft), from: origin, for: directory, unpacked, used, environment)
+                        DataDirectory(existing: draft), from: origin, written: written, for: directory, unpacked, used,
+                        environment)
                     try install(entries, from: draft, in: data)
                     return node
                 }
@@ -88,14 +94,14 @@ extension LocalNode {
 
     /// Puts the posted files in their place, and makes the draft's records true.
     private static func prepare(
-        _ draft: DataDirectory, from origin: Origin, for directory: DataDirectory, _ unpacked: String,
-        _ used: ByteCount?,
-        _ environment: [String: String]
+        _ draft: DataDirectory, from origin: Origin, written: WallTime?, for directory: DataDirectory,
+        _ unpacked: String, _ used: ByteCount?, _ environment: [String: String]
     ) throws -> RestoredNode {
         let identity = try Identity(draft.identity())
         let settings = try settings(of: draft, for: directory, environment)
         let database = try Database(at: draft.databasePath)
         var gaps = try database.repair().sentence(path: directory.databasePath).map { [$0] } ?? []
+        try database.noteInheritedSources(settings.sources, written: written.map { min($0, SystemClock.wallTime) })
         let missing = try placeFiles(from: unpacked, in: directory, database)
         var (vault, beforeToday) = (try VaultState(in: database), ByteCount.zero)
         let (now, periodEnds) = (SystemClock.wallTime, settings.period(containing: SystemClock.wallTime).ends)

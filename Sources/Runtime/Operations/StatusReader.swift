@@ -122,9 +122,7 @@ struct StatusReader: StatusOperations {
         if alerts.current.contains(where: { [.portBlocked, .datagramsBlocked].contains($0.kind) }) {
             await checks.reachability.hasten(within: Self.checkPatience)
         }
-        if alerts.current.contains(where: { $0.kind == .exposedSecrets }) {
-            await FolderChoices(of: library).reportAgain()
-        }
+        await FolderChoices(of: library).reportAgain()
         if applicant.view?.hasEnded == false { await applicant.worker.hasten(within: Self.checkPatience) }
         await recovery.lookForForks()
         await nameCheck

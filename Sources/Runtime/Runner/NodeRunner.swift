@@ -84,6 +84,7 @@ struct NodeRunner {
         alerts = ActiveAlerts(logger: logger)
         alerts.warn(settings.warnings)
         let survey = FolderSurvey(PieceFolder(reading: data.filesPath))
+        let written = Database.lastWritten(at: data.databasePath)
         database = try Database(at: data.databasePath)
         let damage = try database.repair()
         try UsedCorrection.apply(in: database)
@@ -109,7 +110,8 @@ struct NodeRunner {
             return samples.count < FolderMark.sampleLimit
         }
         // If this cannot be written, all sources hold secrets back.
-        try? database.noteInheritedSources(settings.sources)
+        try? database.noteInheritedSources(
+            settings.sources, written: database.setting(.folderMark) == nil ? nil : written)
         folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
         let isAfterRestore = vaultState.isRestored || opened.hasCaughtUp

@@ -1,6 +1,7 @@
 import Foundation
 import GRDB
 import Glibc
+public import Primitives
 
 extension Database {
     /// Copies the database at `path` and its allowance record to new files, as they are at this moment. A running node can
@@ -23,6 +24,15 @@ extension Database {
         if let record = FileManager.default.contents(atPath: path + "-account") {
             try OpenFile(target + "-account", O_WRONLY | O_CREAT).write(Array(record), at: 0)
         }
+    }
+
+    /// When the database at `path` was last written; nil if there is none. Opening it counts as writing.
+    public static func lastWritten(at path: String) -> WallTime? {
+        ["", "-wal"].compactMap { ending -> WallTime? in
+            let facts = try? FileManager.default.attributesOfItem(atPath: path + ending)
+            guard let date = facts?[.modificationDate] as? Date else { return nil }
+            return Int64(exactly: (date.timeIntervalSince1970 * 1000).rounded(.down)).map(WallTime.init(milliseconds:))
+        }.max()
     }
 
     /// Writes all changes into the database's main file, so that it is complete by itself.

@@ -64,6 +64,14 @@ extension Database {
         }
     }
 
+    /// The current files whose paths go on with a dot after this text.
+    public func treeFiles(of account: String, withEndingsAfter start: String) throws(StorageError) -> [TreeFile] {
+        try read {
+            try $0.treeFiles(
+                "account = ? AND path > ? AND path < ? AND ended = 0", [account, start + ".", start + "/"])
+        }
+    }
+
     /// Makes the next version of a tree, in one transaction.
     /// - Parameter old: current files that are deleted or replaced.
     public func changeTree(

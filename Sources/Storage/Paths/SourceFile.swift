@@ -16,8 +16,10 @@ public struct SourceFile: Sendable {
     public let version: String
     /// A hash that stays the same if only the file's rights, owner or links change.
     public let lastWrite: Int
-    /// When it last changed, in seconds since 1970.
-    public let changed: Int64
+    /// When it last changed or got its name. Unlike `written`, no program can set this.
+    public let changedAt: WallTime
+    /// The same in seconds since 1970.
+    public var changed: Int64 { changedAt.milliseconds / 1000 }
     /// The date that `ls` shows, which a copy can keep.
     let written: Int64
     public let device: UInt64
@@ -27,7 +29,8 @@ public struct SourceFile: Sendable {
     init(_ path: String, _ facts: stat) {
         self.path = path
         length = ByteCount(facts.st_size)
-        (changed, device) = (Int64(facts.st_ctim.tv_sec), UInt64(facts.st_dev))
+        changedAt = WallTime(milliseconds: Int64(facts.st_ctim.tv_sec &* 1000 &+ facts.st_ctim.tv_nsec / 1_000_000))
+        device = UInt64(facts.st_dev)
         written = Int64(facts.st_mtim.tv_sec)
         content = [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
         lastWrite = (content + [Int(truncatingIfNeeded: facts.st_ino)]).hashValue

@@ -116,7 +116,10 @@ class Upload {
         this.bar = element("progress", {max: file.size || 1, value: 0, hidden: true, ariaLabel: file.name});
         this.row = element("li");
         this.title = element("span");
+        this.question = element("p");
         this.url = "";
+        // The node looks for secrets in files that are sent together.
+        this.isAmongOthers = false;
         this.row.append(this.title, this.status, this.pause, this.remove, this.bar);
         this.title.append(this.name);
         this.pause.addEventListener("click", () => this.state === "paused" ? this.enqueue() : this.stop("paused"));
@@ -164,6 +167,7 @@ class Upload {
 
     enqueue() {
         if (!this.options) this.fix(new FormData(this.form));
+        this.question.replaceChildren();
         this.state = "waiting";
         this.row.className = "";
         this.status.textContent = "Waiting";
@@ -270,7 +274,8 @@ class Upload {
                 "Upload-Complete": isLast ? "?1" : "?0",
             };
             const sent = performance.now();
-            const response = await this.ask("PATCH", this.url, fields, part, loaded => {
+            const url = this.url + (this.isAmongOthers ? "?several=1" : "");
+            const response = await this.ask("PATCH", url, fields, part, loaded => {
                 const done = this.bar.value = offset + loaded;
                 const speed = (done - start) / (performance.now() - began) * 1000;
                 this.status.textContent = done >= this.file.size
@@ -303,6 +308,7 @@ class Upload {
         while (this.state === "sending") {
             try {
                 const result = await this.sendFrom(this.bar.value = await this.begin());
+                if (result && result.heldBack) throw this.askToPublish(result.heldBack);
                 if (result) this.finish(result.page);
             } catch (error) {
                 if (this.state !== "sending") return;
@@ -311,6 +317,19 @@ class Upload {
                 await sleep(Math.min(15, ++this.failures));
             }
         }
+    }
+
+    // The node has the whole file, and keeps it unpublished until it is confirmed or removed.
+    /** @param {string} kind */
+    askToPublish(kind) {
+        const button = element("button", {type: "button", className: "plain", textContent: "Publish it too"});
+        button.addEventListener("click", () => {
+            this.isAmongOthers = false;
+            this.enqueue();
+        });
+        this.question.append(button);
+        this.row.append(this.question);
+        return new Refusal(`It seems to be secret (${kind}); remove it, or publish it too.`);
     }
 
     /** @param {string} reason */
@@ -394,7 +413,6 @@ class FolderUpload extends Upload {
         super({name, size: totalSize(files)}, form);
         this.files = files;
         this.attempts = 0;
-        this.question = element("p");
         this.row.append(this.question);
         this.status.prepend(`${files.length} ${files.length === 1 ? "file" : "files"} · `);
         if (hidden.size === 0) return;
@@ -404,7 +422,6 @@ class FolderUpload extends Upload {
 
     enqueue() {
         this.attempts = 0;
-        this.question.replaceChildren();
         super.enqueue();
         showCost();
     }
@@ -600,8 +617,12 @@ function prepareUploads(form) {
     }
     form.addEventListener("submit", event => {
         event.preventDefault();
-        if (inState("chosen", "paused").length === 0) return files.click();
-        for (const upload of inState("chosen", "paused")) upload.enqueue();
+        const together = inState("chosen", "paused");
+        if (together.length === 0) return files.click();
+        for (const upload of together) {
+            if (together.length > 1) upload.isAmongOthers = true;
+            upload.enqueue();
+        }
     });
     addEventListener("beforeunload", event => inState("waiting", "sending").length > 0 && event.preventDefault());
 }

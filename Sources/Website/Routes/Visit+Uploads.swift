@@ -1,4 +1,5 @@
 import Catalogue
+import Claims
 import Edge
 import Foundation
 import Library
@@ -37,8 +38,9 @@ extension Visit {
         let original = form.has("original") ? try form.line("original", limit: FileNameCheck.limit) : nil
         upload.options.originalName = original
         if form.has("correction") {
-            let old = try records.corrected(by: StableName(account: account.name, name: name))
+            let old = try records.corrected(by: StableName(account: account.name, name: name), at: site.now())
             (upload.options.replaces, upload.options.name) = (old.id, old.name(forFileCalled: original ?? name))
+            if old.file.isPrivate { upload.options.isPrivate = true }
         }
         if upload.length * 2 > snapshot.facts.freeDisk, snapshot.leastRoom(for: [upload.length]) == .zero {
             return try await site.library.publish(storedBytes: paidBody, as: upload)
@@ -114,6 +116,12 @@ extension Visit {
         }
         try checkLength(endingAt: offset)
         guard isComplete else { return progress(.noContent, of: upload, at: offset, isComplete: false) }
+        if form.has("several"), upload.publication == nil, let reason = try await secret(in: upload, upload.options) {
+            var response = progress(.ok, of: upload, at: offset, isComplete: false)
+            response.contentType = "application/json"
+            response.body = Array(try JSONEncoder().encode(["heldBack": reason.rawValue]))
+            return response
+        }
         let publication: Publication
         do {
             publication = try await site.library.publish(upload: upload.id)
@@ -129,6 +137,17 @@ extension Visit {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         response.body = Array(try encoder.encode(["page": "/-/files/\(publication.id)", "link": link]))
         return response
+    }
+
+    /// Why a file that has arrived among others is not published unasked.
+    private func secret(in upload: Upload, _ options: PublishingOptions) async throws -> Privacy? {
+        let name = StableName(account: account.name, name: options.name)
+        guard !options.isPrivate, FolderChoices(of: site.library).includes(name) == nil,
+            let whole = site.library.records.uploads[upload.id]
+        else { return nil }
+        let file = site.library.uploads.open(whole)
+        let head = try await file.prefix(ByteCount(SecretName(name.name).headLength(ofFileWith: file.length.bytes)))
+        return Privacy(ofFile: name.name, length: file.length) { _ in head }
     }
 
     /// An upload reserves no disk against other accounts, so the room is checked while its bytes arrive.
@@ -192,6 +211,18 @@ extension Visit {
                 let name = files.count == 1 && !form["name"].isEmpty ? form["name"] : file.options.name
                 return try PublishingOptions(
                     form, name: name, by: account, records, snapshot, zone: site.settings.timeZone())
+            }
+            var secrets: [String] = []
+            for (file, options) in zip(files, options) where files.count > 1 {
+                try await site.library.checkPath(of: StableName(account: account.name, name: options.name))
+                guard let reason = try await secret(in: file, options) else { continue }
+                secrets.append("“\(options.name.excerpt)” (\(reason.rawValue))")
+            }
+            guard secrets.isEmpty else {
+                throw AdminError(
+                    .conflict,
+                    "Nothing was published, since \(HumanReadable.list(secrets)) \(secrets.count == 1 ? "seems" : "seem") "
+                        + "to be secret. Choose the other files again; to publish such a file, upload it alone.")
             }
             var published: [Publication] = []
             for (file, options) in zip(files, options) { published.append(try await publish(file, with: options)) }

@@ -86,8 +86,9 @@ extension PostCommand {
         let interrupt = InterruptHandler { "Run the command again to finish it; what was sent is not sent again." }
         defer { withExtendedLifetime(interrupt) {} }
         let (view, ids) = try await FolderSender(
-            folder: files[0], target: target, parameters: parameters, chosen: choices.relative(to: files[0]),
-            receiver: receiver, announce: announce
+            folder: files[0], target: target, parameters: parameters,
+            chosen: choices.relative(to: files[0], postedAs: target, at: receiver), receiver: receiver,
+            announce: announce
         ).send()
         if !json, let remark = view.remark { Terminal.remark(remark) }
         if json { try Terminal.printJSON(view) } else { Terminal.print(view.link) }

@@ -63,8 +63,12 @@ extension PostCommand {
         let limits = [
             claim.isDraft == true ? "is not published yet" : nil, view.isPrivate == true ? "is private" : nil,
             claim.holders.map { _ in "has copies only on a list" },
-            claim.expires.map { "expires at \(HumanReadable.time($0))" },
+            view.isHeldByName == true ? nil : claim.expires.map { "expires at \(HumanReadable.time($0))" },
         ].compactMap(\.self)
+        guard view.isHeldByName != true else {
+            return "\(claim.shownName) \(HumanReadable.list(limits)), so this file is held back in the same way; to "
+                + "change that, open its page on the website."
+        }
         return (view.repaired == nil ? "This is" : "The lost file is whole again. It is")
             + " \(claim.shownName), which \(HumanReadable.list(limits)). That stays as it is; "
             + (isNamed
@@ -136,6 +140,9 @@ extension PostCommand {
         }
         guard let other = others.first else { return nil }
         guard others.count > 1 else {
+            if other.isPrivate == true, FileLink(other.link)?.file == view.id {
+                return "The same content is also posted as a private file, and everybody can open it at this link now."
+            }
             return "Another file with this name (\(other.length), posted \(HumanReadable.time(other.postedAt))) is "
                 + "still online under its own link; `\(program) unpost\(option) \(other.letters)` withdraws it."
         }

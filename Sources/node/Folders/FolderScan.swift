@@ -31,7 +31,8 @@ struct FolderScan {
     private(set) var lookingPrivate: [String] = []
     private var folderCount = 0
     private var rules: [String: AccessRules] = [:]
-    private let root: String
+    /// Without symbolic links.
+    let root: String
     private let target: TreeFolder
     private let choices: [PathChoice]
 

@@ -4,6 +4,7 @@ import Foundation
 import Library
 import Operations
 import Primitives
+import Storage
 
 /// The options of `post` that say which files are public.
 struct ChoiceOptions: ParsableArguments {
@@ -19,13 +20,46 @@ struct ChoiceOptions: ParsableArguments {
             valueName: "path"))
     var exclude: [String] = []
 
-    /// A shell completes a path with the folder at its beginning.
-    func relative(to folder: String) -> (include: [String], exclude: [String]) {
-        let start = folder.hasSuffix("/") ? folder : folder + "/"
-        func cut(_ path: String) -> String {
-            access(start + path, F_OK) == 0 ? path : String(path.trimmingPrefix(start))
+    /// The paths as the node takes them. A user may also type one as the shell completes it, or as readers see it, and
+    /// may exclude a file of a subfolder by its name alone.
+    /// - Throws: if an exclusion matches nothing, since the file that was meant would be published.
+    func relative(to folder: String, postedAs target: TreeFolder, at receiver: any TreeReceiver) async throws -> (
+        include: [String], exclude: [String]
+    ) {
+        guard !include.isEmpty || !exclude.isEmpty else { return ([], []) }
+        let scan = try FolderScan(folder, for: target, choices: [])
+        let paths = scan.files.map(\.path) + scan.leftOut.values.joined()
+        func readings(of typed: String) -> [String] {
+            let segments = TreePath.segments(of: typed)
+            // The path may end in a pattern, or in a symbolic link.
+            let onDisk = segments.indices.reversed().lazy.compactMap { index -> [String]? in
+                let above = (typed.hasPrefix("/") ? "/" : "./") + segments[..<index].joined(separator: "/")
+                return resolvedPath(above).flatMap { pathSegments(of: $0, in: scan.root) }.map {
+                    $0 + segments[index...]
+                }
+            }.first
+            return [typed]
+                + [onDisk, pathSegments(of: typed, in: "\(target)")].compactMap { $0?.joined(separator: "/") }
         }
-        return (include.map(cut), exclude.map(cut))
+        var excluded: [String] = []
+        for typed in exclude {
+            let all = readings(of: typed) + (TreePath.segments(of: typed).count == 1 ? ["*/" + typed] : [])
+            var meant = PathChoice.first(of: all, matching: paths)
+            meant = meant ?? all.first { access("\(scan.root)/\($0)", F_OK) == 0 }
+            if meant == nil {
+                // A script goes on naming a file that is gone.
+                let known = try? await receiver.change([], ["folder": "\(target)"]).choices
+                let patterns = (known ?? []).compactMap { pathSegments(of: $0.pattern, in: "\(target)") }
+                meant = PathChoice.first(of: all, matching: patterns.map { $0.joined(separator: "/") })
+            }
+            guard let meant else {
+                throw CommandError(
+                    "Nothing was published, since “\(typed.excerpt)” matches no file in “\(folder.printable)”; check the "
+                        + "path. To exclude a file that is not there now, use `\(program) secrets --exclude`.")
+            }
+            excluded.append(meant)
+        }
+        return (include.map { PathChoice.first(of: readings(of: $0), matching: paths) ?? $0 }, excluded)
     }
 }
 
@@ -70,9 +104,12 @@ extension PostCommand {
         let all = try PathChoice.all(
             including: choices.include.map { TreePath.segments(of: $0).last ?? $0 },
             excluding: choices.exclude.map { TreePath.segments(of: $0).last ?? $0 })
-        let (verdicts, mayBeUnasked) = (
-            sources.map { all.includes(TreePath.composed([$0.name])) }, sources.count > 1 && !isPrivate
-        )
+        let names = sources.map { TreePath.composed([$0.name]) }
+        if let idle = all.first(where: { !$0.isIncluded && !names.contains(where: $0.matches) }) {
+            throw CommandError(
+                "Nothing was published, since “\(idle.pattern.excerpt)” matches none of the files; check the name.")
+        }
+        let (verdicts, mayBeUnasked) = (names.map(all.includes), sources.count > 1 && !isPrivate)
         var check = SecretCheck()
         for (source, verdict) in zip(sources, verdicts) where mayBeUnasked && verdict == nil {
             guard let reason = try SecretCheck.secret(at: source.path, called: source.name, length: source.length)

@@ -61,7 +61,7 @@ struct Visitor {
     @discardableResult
     func submitParts(
         _ path: String, _ form: [String: String] = [:], file: (name: String, bytes: [UInt8])? = nil,
-        in field: String = "files"
+        in field: String = "files", others: [(name: String, text: String)] = []
     )
         async throws -> Reply
     {
@@ -70,6 +70,7 @@ struct Visitor {
         }
         var body = part("token", "", token.utf8)
         if let file { body += part(field, "; filename=\"\(file.name)\"", file.bytes) }
+        for other in others { body += part(field, "; filename=\"\(other.name)\"", other.text.utf8) }
         for (name, value) in form { body += part(name, "", value.utf8) }
         return try await request(
             "POST", path, body + "--edge--\r\n".utf8,

@@ -80,10 +80,28 @@ struct FolderOrigin: Origin {
         try await secrets(in: inFolder(on: .global(qos: .utility), isStrict: true) { $0.withheld(among: limit) })
     }
 
-    /// Those of these paths that still seem to be secret.
+    /// The first paths from the top, and one more if it exists. They begin with the source's name.
+    func paths(with wanted: [String]) async throws -> [String] {
+        try await listing.perform {
+            let root = try SourceFolder(at: path, beside: dataDirectory) { _, _, _ in .excluded }
+            var found = Array(root.withheld(among: Self.surveyLimit).values.joined())
+            if case .nothing = try root.item(at: wanted) {} else { found.append(wanted.joined(separator: "/")) }
+            return found.map { TreePath.composed([screening.source, $0]) }
+        }
+    }
+
+    /// Those of these paths that are still served, and still seem to be secret.
     func secrets(among paths: Set<String>) async throws -> [String] {
-        try await inFolder(on: listing, isStrict: true) { root in
+        let served = try await inFolder(on: listing) { root in
             paths.filter {
+                guard case .file = try? root.item(at: Array(TreePath.segments(of: $0).dropFirst())) else {
+                    return false
+                }
+                return true
+            }
+        }
+        return try await inFolder(on: listing, isStrict: true) { root in
+            served.filter {
                 guard case .withheld(let reason) = try? root.item(at: Array(TreePath.segments(of: $0).dropFirst()))
                 else { return false }
                 return Privacy.secrets.contains(reason)

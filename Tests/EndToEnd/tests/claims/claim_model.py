@@ -155,6 +155,12 @@ class Model:
         namers = {c.owner for c in claims if c.file_name == name and (c.is_live or c.kind == "publication")}
         return is_lost or any(claim.owner in (OPERATOR, *namers) for claim in live)
 
+    def has_hidden_link(self, name: str, content: int) -> bool:
+        """Whether a stable name for a file of this name is refused, because it would show the operator's file to all."""
+        live = [claim for claim in self.live() if claim.file.content == content]
+        are_hidden = all(claim.is_draft or claim.file.key or claim.terms.has_list for claim in live)
+        return are_hidden and any(claim.owner == OPERATOR and claim.name == name for claim in live)
+
     # Changes
 
     def add(self, claim: Claim) -> Claim:

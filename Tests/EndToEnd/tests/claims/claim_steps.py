@@ -53,18 +53,19 @@ class Planner:
 
     def episode(self) -> Step:
         owner, terms = self.pick(ACCOUNTS), self.terms()
-        return self.posting(self.model.publish(owner, self.episode_name(owner), self.content(), terms), *options(terms))
+        name = self.episode_name(owner)
+        return self.posting(self.model.publish(owner, name, self.content(posted_as=name), terms), *options(terms))
 
     def same_name(self, has_same_bytes: bool) -> Step:
         old, terms = self.pick(filter(self.has_name, self.episodes())), replace(self.terms(), copies=None)
-        content = old.file.content if has_same_bytes else self.content()
+        content = old.file.content if has_same_bytes else self.content(posted_as=old.name)
         if self.model.was_corrected(old.full_name, content) or (self.model.has_transcript(old) and not has_same_bytes):
             raise Impossible
         return self.posting(self.model.publish(old.owner, old.name, content, terms), *options(terms))
 
     def path(self) -> Step:
-        terms = self.terms()
-        claim = self.model.place(self.pick(ACCOUNTS), f"{self.pick(FOLDERS)}/{self.name()}", self.content(), terms)
+        terms, owner, folder, name = self.terms(), self.pick(ACCOUNTS), self.pick(FOLDERS), self.name()
+        claim = self.model.place(owner, f"{folder}/{name}", self.content(posted_as=name), terms)
         return self.posting(claim, *options(terms))
 
     def folder(self) -> Step:
@@ -180,7 +181,8 @@ class Planner:
     def correction(self, by_command: bool) -> Step:
         content = self.content()
         others = [claim for claim in self.episodes() if claim.file.content != content]
-        claim = self.pick(filter(self.has_name, others) if by_command else others)
+        named = [c for c in others if self.has_name(c) or c in self.only_episodes()]
+        claim = self.pick([c for c in named if not self.model.has_hidden_link(c.name, content)] if by_command else others)
         self.model.set_file(claim, File(content, self.model.step if claim.file.key else 0))
         if by_command:
             return self.posting(claim, "--correction")
@@ -365,8 +367,9 @@ class Planner:
             raise Impossible
         return self.chance.choice(choices)
 
-    def content(self) -> int:
-        return self.pick(content for content in range(len(self.contents)) if content not in self.model.denied)
+    def content(self, posted_as: str = "") -> int:
+        allowed = [content for content in range(len(self.contents)) if content not in self.model.denied]
+        return self.pick(content for content in allowed if not self.model.has_hidden_link(posted_as, content))
 
     def terms(self) -> Terms:
         """No budget is ever used up."""

@@ -184,7 +184,7 @@ def many(scene: TreeScene) -> None:
 # Nodes report counts less and less often, so these come first.
 CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.syncing, tree_clients.checksums, tree_clients.hls)
 CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget", "rclone", "ffmpeg"
-SECRETS = named(tree_secrets.posted, tree_secrets.sources, tree_secrets.inherited, tree_secrets.full_disk)
+SECRETS = named(tree_secrets.posted, tree_secrets.exclusions, tree_secrets.sources, tree_secrets.inherited, tree_secrets.full_disk)
 SCENES = [
     ScenePlan("posting", setup, named(counts, paths, changes, commands, restarts)),
     ScenePlan("secrets", setup, SECRETS, (Release.V0_4.program,)),

@@ -3,7 +3,9 @@
 import gzip
 import os
 import re
+import shutil
 import subprocess
+import time
 from pathlib import Path
 
 from harness.figures import Skipped
@@ -56,6 +58,31 @@ def posted(scene: TreeScene) -> None:
     expect("problems", node.troubles("exposedSecrets"), [])
 
 
+def exclusions(scene: TreeScene) -> None:
+    expect, node = scene.figures.expect, scene.node
+    root, _ = scene.fill("typed", {"app": SMALL, "sub/notes": SMALL})
+    forms = "notes", "./sub/notes", "typed/sub/notes", root / "sub/notes", "typed/sub/*", "forms/5/sub/notes"
+    for number, form in enumerate(forms):
+        scene.run(f"potluck post --as forms/{number}/ typed --exclude '{form}'", root.parent)
+    expect("what is published with each form of an exclusion", [scene.index(f"forms/{n}/") for n in range(len(forms))], [["app"]] * len(forms))
+    for words in "--as forms/typo/ . --exclude note", "--as forms/typo/ . --exclude .", "app sub/notes --exclude note":
+        stop = scene.attempt(f"potluck post {words}", root)
+        expect(f"  post {words}", (stop.returncode, stop.stdout, scene.status("forms/typo/")), (1, "", 404))
+    scene.run("potluck post --as forms/all/ . && potluck source add typed .", root)
+    said = scene.run(f"potluck secrets --exclude forms/notes --exclude {root}/sub/notes --exclude typed/note 2>&1", root)
+    expect("  after `secrets`", [scene.status(path) for path in ("forms/all/sub/notes", "typed/sub/notes", "typed/app")], [404, 404, 200])
+    expect("  it says that these match nothing", re.findall("“(.*?)” matches no file", said), ["typed/note"])
+    expect("  a remembered one may name a file that is gone", scene.attempt("rm -r sub; potluck post --as forms/1/ . --exclude sub/notes", root).returncode, 0)
+
+    job = Visitor(node, {"Authorization": "Bearer " + node.succeed("account", "token", "single")})
+    paths = ["single/key", "single/sub/key"]
+    expect("single keys by PUT", [job.request("PUT", f"/{path}", KEY + path.encode()).status for path in paths], [201, 201])
+    expect("  `secrets` names", node.ask("secrets")["exposed"], paths)
+    scene.run(advice(node.succeed("status"), "exclude"), root)
+    expect("  after the advice of `status`", ([scene.status(path) for path in paths], node.ask("secrets")["exposed"]), ([410, 404], []))
+    expect("  the same again", [job.request("PUT", f"/{path}", KEY).status for path in paths], [409, 409])
+
+
 def sources(scene: TreeScene) -> None:
     expect, root = scene.figures.expect, fill(scene, "source")
     said = scene.run("potluck source add held . 2>&1", root)
@@ -79,6 +106,10 @@ def sources(scene: TreeScene) -> None:
 def restart(node: Node, program: str) -> None:
     node.stop()
     node.program = program
+    start(node)
+
+
+def start(node: Node) -> None:
     node.start()
     until(TIMEOUT, lambda: node.command("source", "list").returncode == 0, "the node answers again")
 
@@ -98,6 +129,10 @@ def inherited(scene: TreeScene) -> None:
 
         node.succeed("post", "--as", "tree/", str(root))
         node.succeed("source", "add", "site", str(root))
+        # A backup has its time in whole seconds.
+        time.sleep(1)
+        backup = str(root.parent / "inherited.tar")
+        node.succeed("backup", backup)
         before = ["site/deploy", "site/old/shop.gz", "tree/deploy", "tree/old/shop.gz"]
         restart(node, scene.program)
         until(TIMEOUT, lambda: named() == before, "`status` names what the released program has published")
@@ -109,6 +144,14 @@ def inherited(scene: TreeScene) -> None:
         expect("  what `status` names after two inclusions", named(), ["site/old/shop.gz", "tree/deploy"])
         scene.run(advice(node.succeed("status"), "exclude"), root)
         expect("  after its advice", (served(), named()), (["site/deploy", "tree/old/shop.gz"], []))
+        node.stop()
+        shutil.rmtree(node.data)
+        node.succeed("restore", "--used", "1MB", backup)
+        start(node)
+        until(TIMEOUT, lambda: named() == before, "`status` names the same after the released program's backup is restored")
+        expect("what is served after that", served(), before)
+        (root / "deploy").write_bytes(KEY + b"new")
+        expect("  after a key is replaced", (served(), named()), (before[1:], before[1:]))
 
 
 def full_disk(scene: TreeScene) -> None:

@@ -136,6 +136,14 @@ def choose_secrets(scene: TreeScene, browser: Window) -> None:
         browser.wait_for_text("Left out, as you have chosen")
         (root / "test").write_bytes(tree_secrets.KEY)
     scene.figures.expect("  the index after both", scene.index("ben/keys/"), ["old/", "app", "Release.key", "schema.sql", "test"])
+    browser.open(browser.run("return location.origin"))
+    browser.type("[name=files]", f"{root / 'app'}\n{root / 'deploy'}")
+    browser.press("Upload and publish")
+    browser.wait_for_text("It seems to be secret (private key)")
+    scene.figures.expect("of two files, these are public before a choice", [scene.status(f"ben/{name}") for name in ("app", "deploy")], [200, 404])
+    browser.press("Publish it too")
+    browser.wait_for_text("Your upload is published.")
+    scene.figures.expect("  the other after it", scene.status("ben/deploy"), 200)
 
 
 def exceed_limit(scene: TreeScene, browser: Window) -> None:
