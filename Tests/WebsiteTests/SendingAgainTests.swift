@@ -109,7 +109,12 @@ struct SendingAgainTests {
         let (audience, terms) = (live[0].audience, Array(postings.values))
         #expect([.ok, .created].contains(try await send("other", by: way)))
         #expect(live.map(\.audience) == [audience, audience] && Array(postings.values) == terms + terms)
-        #expect(try await olga.put("/olga/one.mp3", "third").fields["Potluck-Held-Back"] == "?1")
+        for name in ["one.mp3", "one.vtt"] {
+            let answer = try await olga.put("/olga/" + name, "third")
+            #expect(answer.fields["Potluck-Held-Back"] == "?1" && answer.text.contains("held back"))
+        }
+        let upload = try await olga.request("POST", "/-/uploads?name=one.mp3", [1], ["Potluck-Token": olga.token])
+        #expect(upload.text.contains("\"state\":"))
         let link = try await post("fourth", as: "one.mp3")
         #expect(link.isHeldByName && link.posting.audience.list == [])
     }

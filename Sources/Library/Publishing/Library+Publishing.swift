@@ -80,7 +80,8 @@ extension Library {
             if !hasCopies, try new.copies ?? node.host.usualCopies > 0 {
                 allowances.prepay(exchange(&unused, with: .zero), for: account)
             }
-            return publication
+            // A document may have followed its episode.
+            return read { $0.publications[publication.id] } ?? publication
         }
     }
 

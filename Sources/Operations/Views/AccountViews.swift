@@ -115,6 +115,8 @@ public struct StableNameView: Codable, Equatable, Sendable {
     public var file: FileID
     /// True if `POST /v1/names` has created the account, otherwise nil.
     public var isNewAccount: Bool?
+    /// True if the file is not public, so that the name does not lead to it; otherwise nil.
+    public var isHeldBack: Bool?
     /// Says why the link does not have the network's name.
     public var remark: String?
 

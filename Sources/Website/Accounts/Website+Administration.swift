@@ -61,6 +61,7 @@ extension Website: AccountAdministration {
         view.remark = snapshot.remark(onName: name.account)
         view.isNewAccount = try await addAccountIfMissing(name.account) ? true : nil
         try await library.assign(name, request)
+        view.isHeldBack = name.isPath || library.read { $0.index.byName[name]?.file } == request.file ? nil : true
         return view
     }
 

@@ -309,7 +309,7 @@ class Upload {
             try {
                 const result = await this.sendFrom(this.bar.value = await this.begin());
                 if (result && result.heldBack) throw this.askToPublish(result.heldBack);
-                if (result) this.finish(result.page);
+                if (result) this.finish(result.page, result.state);
             } catch (error) {
                 if (this.state !== "sending") return;
                 if (error instanceof Refusal) return this.fail(error.message);
@@ -345,12 +345,16 @@ class Upload {
         byID("cost").textContent = `“${this.name.value}” was not published. ${reason}`;
     }
 
-    /** @param {string} page */
-    finish(page) {
+    /**
+     * @param {string} page
+     * @param {string | undefined} limit says why the file is not public, such as "draft".
+     */
+    finish(page, limit) {
         this.state = "done";
+        this.limit = limit;
         this.page = page;
         this.title.replaceChildren(element("a", {href: page, dir: "auto", textContent: this.name.value}));
-        this.status.textContent = "Published";
+        this.status.textContent = limit ? `Uploaded (${limit})` : "Published";
         this.pause.hidden = this.remove.hidden = this.bar.hidden = true;
     }
 }
@@ -546,7 +550,7 @@ async function sendNext() {
     // A folder's row stays: it has the link, and says what was left out.
     if (done.some(upload => upload instanceof FolderUpload)) return;
     if (done.length > 0 && inState("chosen", "paused").length === 0) {
-        const mayWait = done.some(upload => upload.option("audience") !== "everybody" || upload.option("date") !== "");
+        const mayWait = done.some(upload => upload.limit);
         location.href = `${done.length === 1 ? done[0].page : "/"}?done=${mayWait ? "saved" : "posted"}`;
     }
 }

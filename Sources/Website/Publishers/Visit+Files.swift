@@ -157,5 +157,6 @@ extension Visit {
 }
 
 extension Publication {
-    fileprivate var state: String? { file.isPrivate ? "private" : role == .unlisted ? "not listed" : hold?.rawValue }
+    /// Nil if it is public.
+    var state: String? { file.isPrivate ? "private" : role == .unlisted ? "not listed" : hold?.rawValue }
 }

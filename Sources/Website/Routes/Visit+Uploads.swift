@@ -135,7 +135,8 @@ extension Visit {
         response.contentType = "application/json"
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        response.body = Array(try encoder.encode(["page": "/-/files/\(publication.id)", "link": link]))
+        let answer = ["page": "/-/files/\(publication.id)", "link": link, "state": publication.state]
+        response.body = Array(try encoder.encode(answer.compactMapValues(\.self)))
         return response
     }
 
@@ -227,7 +228,8 @@ extension Visit {
             var published: [Publication] = []
             for (file, options) in zip(files, options) { published.append(try await publish(file, with: options)) }
             return .redirect(
-                to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", published[0].isListed ? .posted : nil
+                to: published.count == 1 ? "/-/files/\(published[0].id)" : "/",
+                published.allSatisfy(\.isListed) ? .posted : nil
             )
         }
     }

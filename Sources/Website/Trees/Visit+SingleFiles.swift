@@ -27,8 +27,10 @@ extension Visit {
             return true
         }
         let link = try await site.node.recent().siteURL(of: name.account) + name.path
+        let remark =
+            isPublic ? "" : "The file is held back, so this link does not lead to it; change that on its page.\n"
         return WebResponse(
-            .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n".utf8),
+            .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n\(remark)".utf8),
             fields: [("Location", link)] + (isPublic ? [] : [("Potluck-Held-Back", "?1")]))
     }
 

@@ -274,7 +274,10 @@ struct PostCommand: AsyncParsableCommand {
             Terminal.remark("This file has taken the place of the earlier one; feeds show no new entry.")
         }
         if file.heldBack == nil {
-            Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
+            Terminal.remark(
+                view.isHeldBack == true
+                    ? "“\(name)” is held back with its episode, which is not public."
+                    : "\(view.link) leads to this file until you post another one under that name.")
         }
         if let remark = view.remark { Terminal.remark(remark) }
         if view.isNewAccount == true {
