@@ -13,6 +13,9 @@ struct GeoIPTables: Sendable {
     /// The number of each country code that was read so far. The key is the code's two letters.
     private var numbers: [UInt16: UInt8] = [:]
 
+    /// A sentence if a table gives no address a country.
+    private(set) var lack: String?
+
     /// Reads the table for IPv4, and the one for IPv6 if its path is given. Reading the 660,000 ranges of both tables
     /// takes a fifth of a second.
     init(four fourPath: String, six sixPath: String?) throws(GeographyError) {
@@ -67,6 +70,7 @@ struct GeoIPTables: Sendable {
                 "The country table \(path) cannot be read completely: check the disk, or choose another with "
                     + "--geo.")
         }
+        if table.isEmpty, lack == nil { lack = "The country table \(path) is empty: remove it, or install it again." }
         return table
     }
 

@@ -74,7 +74,7 @@ struct LocationData: Sendable {
         }
         for folder in tables where FileManager.default.fileExists(atPath: folder + "/geoip") {
             do throws(GeographyError) {
-                try useTables(folder + "/geoip")
+                try useTables(folder + "/geoip", isNamed: false)
                 return
             } catch {
                 skip(folder + "/geoip", error)
@@ -113,9 +113,15 @@ struct LocationData: Sendable {
     }
 
     /// Reads a table for IPv4, and the one for IPv6 beside it if there is one.
-    private mutating func useTables(_ path: String) throws(GeographyError) {
+    /// - Parameter isNamed: whether the operator has chosen it. It is then used even if it is empty.
+    private mutating func useTables(_ path: String, isNamed: Bool = true) throws(GeographyError) {
         let six = FileManager.default.fileExists(atPath: path + "6") ? path + "6" : nil
-        contents = .tables(try GeoIPTables(four: path, six: six))
+        let tables = try GeoIPTables(four: path, six: six)
+        if let lack = tables.lack {
+            guard isNamed else { throw GeographyError(lack) }
+            damaged = [Damaged(path: path, sentence: lack)]
+        }
+        contents = .tables(tables)
         name = six.map { "the country tables \(path) and \($0)" } ?? "the country table \(path), IPv4 only"
         self.path = path
     }

@@ -11,6 +11,9 @@ struct RangeTable<Address: FixedWidthInteger & UnsignedInteger & Sendable>: Send
     /// The number that stands for no country. It is used for gaps between ranges, and for ranges without a known place.
     static var nowhere: UInt8 { 0 }
 
+    /// Whether no address has a country.
+    var isEmpty: Bool { starts.isEmpty }
+
     mutating func reserve(_ ranges: Int) {
         starts.reserveCapacity(ranges)
         countries.reserveCapacity(ranges)

@@ -83,6 +83,16 @@ struct DiscoveryTests {
         #expect(locator.problem == nil)
     }
 
+    @Test(arguments: ["geoip", "geoip6"], ["", "# nothing\n"])
+    func `an empty table hides no other, and is a problem`(name: String, text: String) throws {
+        try tables.write("84281088,84281343,US\n", to: "geoip")
+        try data.write("84281088,84281343,JP\n", to: "geoip")
+        let path = try data.write(text, to: name)
+        let locator = AddressLocator(searching: [], tables: [data.path, tables.path])
+        #expect(locator.country(of: address("5.6.7.8")) == "US")
+        #expect(locator.problem == "The country table \(path) is empty: remove it, or install it again.")
+    }
+
     @Test func `a table file may be named itself`() throws {
         let path = try tables.write("84281088,84281343,US\n", to: "geoip")
         try tables.write("2a00::,2a00::ffff,DE\n", to: "geoip6")

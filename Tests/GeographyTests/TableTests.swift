@@ -97,6 +97,7 @@ struct TableTests {
     @Test func `empty tables place nothing`() throws {
         let locator = try locator("", "")
         #expect(countries(["1.2.3.4", "2a00::1"], in: locator) == [nil, nil])
+        #expect(locator.problem?.hasSuffix("/geoip is empty: remove it, or install it again.") == true)
     }
 
     @Test(.enabled(if: FileManager.default.fileExists(atPath: "/usr/share/tor/geoip6"), "tor-geoipdb is not installed"))
