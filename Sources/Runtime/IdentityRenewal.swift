@@ -52,11 +52,15 @@ struct IdentityRenewal: Sendable {
     private func renewableMembership(in database: Database) throws -> NetworkMembership {
         let membership = try NetworkMembership(of: old, in: database)
         guard membership.certificate != nil else {
+            let remedy =
+                try database.hadMembers(besides: old.nodeID)
+                ? "hand over to a member with `\(program) network --founder <member>`. If none is left, "
+                    + "`\(program) leave` gives this node a new key."
+                : "join another node's network with `\(program) join <invite>`, and then run this command again."
             throw AdminError(
                 .conflict,
                 "This node founded its network, which is named after its key, so the key cannot be replaced; first "
-                    + "hand over to a member with `\(program) network --founder <member>`. Without members, `\(program) leave` "
-                    + "gives this node a new key.")
+                    + remedy)
         }
         guard try database.setting(.leaving) == nil else {
             throw AdminError(

@@ -115,6 +115,8 @@ import Transport
         #expect(try refusal().hasPrefix("This node is leaving its network;"))
         try database.write(NetworkMembership(foundedBy: old))
         #expect(try refusal().hasPrefix("This node founded its network,"))
+        // A node that never had a member has nothing to leave.
+        #expect(try refusal().contains(" join <invite>`") && !refusal().contains(" leave`"))
         #expect(try directory.identity() == IdentityKeys(old))
         #expect(try directory.successor() == nil)
     }
