@@ -27,12 +27,15 @@ extension Records {
             throw AdminError(
                 .conflict, "There is already an account “\(account.name)”; choose another name.", field: "name")
         }
-        guard accounts.all.count < Account.limit else {
-            throw AdminError(.conflict, "This node has \(Account.limit) accounts, and takes no more.")
-        }
+        try checkRoom(forAccount: account.name)
         accounts.save(account)
         channels.save(Channel(account: account.name, collection: nil, title: title, at: site))
         registration.retiredNames.removeAll { $0 == account.name }
+    }
+
+    func checkRoom(forAccount name: String) throws(AdminError) {
+        guard accounts[name] == nil, accounts.all.count >= Account.limit else { return }
+        throw AdminError(.conflict, "This node has \(Account.limit) accounts, and takes no more.")
     }
 
     /// Removes an account with its pages, feeds and stable names.
@@ -133,5 +136,12 @@ extension Database {
         let path = try records.addOwnersLink(at: now)
         try write(website: records.takeChanges())
         return path
+    }
+}
+
+extension Library {
+    public func refuseSourceName(_ name: String) throws(AdminError) {
+        guard sources.settings[name] != nil else { return }
+        throw AdminError(.conflict, "“\(name)” is the name of a source of this node; choose another name.")
     }
 }

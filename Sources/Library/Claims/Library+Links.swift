@@ -141,6 +141,8 @@ extension Library: PublishingOperations {
         -> LinkPost
     {
         let files = contents.files(withContentOf: link.file)
+        try refuseSourceName(name.account)
+        try records.checkRoom(forAccount: name.account)
         var earlier: Claim?
         if request.isCorrection, !name.isPath {
             _ = try records.corrected(by: name, at: now())
@@ -155,6 +157,7 @@ extension Library: PublishingOperations {
                     claim.terms = $0.terms
                     return claim
                 }
+            if earlier == nil, !name.isPath { try records.checkRoomForPublication(by: name.account) }
         }
         if earlier == nil, let held = records.holdingBack(name, at: now()) {
             var key = held.file.isPrivate ? PrivateLink(withNewKeyTo: link.file) : nil

@@ -100,7 +100,7 @@ extension Visit {
     private func admit() async throws -> String {
         let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL(of:))
         let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(typed: form["name"])
-        if records.accounts[name] == nil { try site.refuseSourceName(name) }
+        if records.accounts[name] == nil { try site.library.refuseSourceName(name) }
         let forgive = try site.limits.admitGuess(of: name, request, proof: secret.map(Secret.hash))
         let password = try await site.passwords.hash(new: form["password"])
         if secret == nil, records.accounts[name] == nil { try site.limits.admitRegistration(request) }

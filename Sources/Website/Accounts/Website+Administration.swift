@@ -28,7 +28,7 @@ extension Website: AccountAdministration {
                 account = Account(
                     name: try StableName.account(typed: request.name), role: request.role ?? records.usualRole(at: now),
                     limits: request.limits ?? AccountLimits())
-                try self.refuseSourceName(account.name)
+                try self.library.refuseSourceName(account.name)
                 try records.add(account, typedAs: request.name, at: snapshot.siteURL(of: account.name))
             } else {
                 account = try records.account(named: request.name)
@@ -86,17 +86,12 @@ extension Website: AccountAdministration {
     @discardableResult
     func addAccountIfMissing(_ name: String) async throws -> Bool {
         let site = try await node.recent().siteURL(of: name)
-        try refuseSourceName(name)
+        try library.refuseSourceName(name)
         return try await library.change { records in
             guard records.accounts[name] == nil else { return false }
             try records.add(Account(name: name, role: .publisher, limits: AccountLimits()), at: site)
             return true
         }
-    }
-
-    func refuseSourceName(_ name: String) throws(AdminError) {
-        guard library.sources.settings[name] != nil else { return }
-        throw AdminError(.conflict, "“\(name)” is the name of a source of this node; choose another name.")
     }
 
     func view(of account: Account, _ records: Records, _ snapshot: NodeSnapshot) -> AccountView {
