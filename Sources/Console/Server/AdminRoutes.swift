@@ -42,7 +42,8 @@ struct AdminRoutes: Sendable {
             if try QueryParameters(request).optionalText(AdminAPI.repeatFailedChecks) != nil {
                 await node.status.repeatFailedChecks()
             }
-            return try await answer(node.reading().status())
+            let status = await node.reading().status()
+            return try answer(StatusWithProblems(status, status.problems()))
         }
         get(AdminAPI.Path.peers) { await node.reading().peers() }
         get(AdminAPI.Path.allowance) { await node.reading().allowance() }

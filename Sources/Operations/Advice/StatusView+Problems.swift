@@ -21,6 +21,27 @@ public struct Problem: Codable, Equatable, Sendable {
     }
 }
 
+/// The status as programs get it: its fields, and the whole list of `problems`.
+public struct StatusWithProblems: Codable, Sendable {
+    private enum CodingKeys: String, CodingKey { case problems }
+
+    private let status: StatusView
+    private let problems: [Problem]
+
+    public init(_ status: StatusView, _ problems: [Problem]) { (self.status, self.problems) = (status, problems) }
+
+    public init(from decoder: any Decoder) throws {
+        status = try StatusView(from: decoder)
+        problems = try decoder.container(keyedBy: CodingKeys.self).decode([Problem].self, forKey: .problems)
+    }
+
+    public func encode(to encoder: any Encoder) throws {
+        try status.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(problems, forKey: .problems)
+    }
+}
+
 extension StatusView {
     /// Everything that needs attention. `status`, the website and the notifications all show this list.
     /// - Parameters:

@@ -8,9 +8,9 @@ struct StatusCommand: AsyncParsableCommand {
         commandName: "status",
         abstract: "Show how this node is doing: problems, network, files and allowance.",
         discussion: """
-            The first lines say what needs attention, and what to do about it. In the output of --json, problems are in \
-            "troubles", members that do not answer in "silentMembers", the forecast for the allowance in "outlook", and \
-            what holds readers back in "line".
+            The first lines say what needs attention, and what to do about it. In the output of --json, that list is \
+            "problems". Faults of the node itself are also in "troubles", members that do not answer in "silentMembers", \
+            the forecast for the allowance in "outlook", and what holds readers back in "line".
             """)
 
     @OptionGroup var commonOptions: CommonOptions
@@ -18,14 +18,19 @@ struct StatusCommand: AsyncParsableCommand {
     func run() async throws {
         let option = try commonOptions.data.option()
         let parameters = commonOptions.json ? [:] : [AdminAPI.repeatFailedChecks: "yes"]
-        try await commonOptions.show(AdminAPI.Path.status, parameters) { (status: StatusView) in
+        let status: StatusView = try await commonOptions.data.daemon().ask(AdminAPI.Path.status, parameters)
+        try commonOptions.show(StatusWithProblems(status, Self.problems(of: status, option))) { _ in
             for line in Self.lines(status, option: option) { Terminal.print(line) }
         }
     }
 
+    private static func problems(of status: StatusView, _ option: String) -> [Problem] {
+        status.problems(option: option) { DataOption.adding(option, to: $0) }
+    }
+
     /// The output: a summary, the problems that need attention, and the details.
     static func lines(_ status: StatusView, option: String = "") -> [String] {
-        let attention = status.problems(option: option) { DataOption.adding(option, to: $0) }.map(\.sentence)
+        let attention = problems(of: status, option).map(\.sentence)
         let head =
             attention.isEmpty
             ? ["Nothing needs attention."]
