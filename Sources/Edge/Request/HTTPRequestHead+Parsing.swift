@@ -168,7 +168,9 @@ extension HTTPRequestHead {
             guard codings == 1, isChunked else {
                 throw HTTPError(.notImplemented, "This server does not know the transfer coding of the request.")
             }
-            guard method == .patch && pathText.hasPrefix("/-/uploads/") || method == .post && pathText == "/-/uploads"
+            guard
+                method == .put || method == .patch && pathText.hasPrefix("/-/uploads/")
+                    || method == .post && pathText == "/-/uploads"
             else {
                 throw HTTPError(.lengthRequired, "A request with a body needs a Content-Length.")
             }

@@ -105,8 +105,8 @@ extension Records {
     public func room(of account: Account, sent: ByteCount, withCopies: Bool, _ snapshot: NodeSnapshot) -> ByteCount {
         let limits = [
             account.limits.disk.map { $0 - stored(by: account.name, snapshot) },
-            account.limits.allowance.map { min($0 - sent, PieceGeometry.lengthLimit) * (withCopies ? 1 : 32) },
-            snapshot.receivable, snapshot.facts.freeDisk / 2,
+            account.limits.allowance.map { min($0 - sent, PieceGeometry.lengthLimit) / (withCopies ? 33 : 1) * 32 },
+            snapshot.receivable, snapshot.roomForUpload(beside: promised(by: account.name)),
         ]
         return max(.zero, limits.compactMap(\.self).reduce(PieceGeometry.lengthLimit, min))
     }
@@ -144,13 +144,14 @@ extension Records {
                     + "try again later, or ask its owner."
             )
         }
-        // While a file is being posted, it is on the disk twice.
-        // What other accounts have only announced does not count.
-        let promised = unfinished.reduce(0) { $0 + $1.length.bytes - $1.offset }
-        guard !needsDisk || length * 2 + ByteCount(promised) <= snapshot.facts.freeDisk else {
+        guard !needsDisk || length <= snapshot.roomForUpload(beside: promised(by: account.name)) else {
             throw AdminError(
                 .noRoom, "The node's disk has no room for this file: an upload needs twice the file's \(length).")
         }
+    }
 
+    /// What an account's uploads will still bring. What other accounts have only announced does not count against it.
+    private func promised(by account: String) -> ByteCount {
+        ByteCount(unfinishedUploads(of: account).reduce(0) { $0 + $1.length.bytes - $1.offset })
     }
 }

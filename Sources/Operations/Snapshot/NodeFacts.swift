@@ -33,6 +33,8 @@ public struct NodeFacts: Equatable, Sendable {
     public var lists: [String: [NodeID]]
     /// How many more bytes the node may store.
     public var freeDisk: ByteCount
+    /// The same for the data directory, where uploads wait. The files may be on another disk.
+    public var freeForUploads = ByteCount.max
     /// How much the machine may send in `period`, including the part that the operator keeps for other uses.
     public var allowance: ByteCount
     /// The part of the allowance that the node may use.

@@ -67,6 +67,12 @@ extension AllowanceView {
 }
 
 extension NodeSnapshot {
+    /// The longest upload that the disks take. While a file is being posted, it is there twice.
+    /// - Parameter promised: what unfinished uploads will still bring.
+    public func roomForUpload(beside promised: ByteCount = .zero) -> ByteCount {
+        min((facts.freeDisk - promised) / 2, facts.freeForUploads - promised)
+    }
+
     /// The most that may still be uploaded; nil if the provider does not bill it.
     public var receivable: ByteCount? {
         (usage.limits.bill.counts == .both ? usage.remaining : usage.limits.bill.receivable)?.percent(90)

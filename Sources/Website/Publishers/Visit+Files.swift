@@ -105,7 +105,7 @@ extension Visit {
     private func uploadFields(_ snapshot: NodeSnapshot) -> Markup {
         let estimate = snapshot.estimate(length: .zero, replicas: nil)
         let view = site.view(of: account, records, snapshot)
-        let room = max(.zero, min(estimate.freeDisk / 2, account.limits.disk.map { $0 - view.stored } ?? .max))
+        let room = max(.zero, min(snapshot.roomForUpload(), account.limits.disk.map { $0 - view.stored } ?? .max))
         let left = max(
             .zero, min(estimate.remainingForReplication, account.limits.allowance.map { $0 - view.sent } ?? .max))
         let lifetimes = lifetimes(endingAt: nil)

@@ -34,7 +34,7 @@ extension Visit {
         let snapshot = try await site.node.recent()
         var upload = newUpload(
             try PublishingOptions(form, name: name, by: account, records, snapshot, zone: site.settings.timeZone()),
-            length: Int64(request.head.contentLength))
+            length: request.head.isChunked ? 0 : Int64(request.head.contentLength))
         let original = form.has("original") ? try form.line("original", limit: FileNameCheck.limit) : nil
         upload.options.originalName = original
         if form.has("correction") {
@@ -42,16 +42,32 @@ extension Visit {
             (upload.options.replaces, upload.options.name) = (old.id, old.name(forFileCalled: original ?? name))
             if old.file.isPrivate { upload.options.isPrivate = true }
         }
-        if upload.length * 2 > snapshot.facts.freeDisk, snapshot.leastRoom(for: [upload.length]) == .zero {
+        if upload.length > max(.zero, snapshot.roomForUpload()), snapshot.leastRoom(for: [upload.length]) == .zero {
             return try await site.library.publish(storedBytes: paidBody, as: upload)
         }
+        return try await receiveBody(as: upload) { try await site.library.publish(upload: $0.id) }
+    }
+
+    /// Writes the request's body into an upload, which is discarded if anything fails. A body in chunks may be as long as
+    /// the account has room.
+    func receiveBody<Value>(as new: Upload, then use: (Upload) async throws -> Value) async throws -> Value {
+        let (snapshot, sent) = (try await site.node.recent(), site.library.allowances.sent(by: account.name))
+        var upload = new
+        if request.head.isChunked {
+            upload.length = site.library.records.room(
+                of: account, sent: sent, withCopies: upload.options.replicas != 0, snapshot)
+        }
         upload.expires = site.now() + .seconds(3600)
-        try await site.library.uploads.begin(upload, sent: site.library.allowances.sent(by: account.name), snapshot)
+        try await site.library.uploads.begin(upload, sent: sent, snapshot)
         do {
-            _ = try await site.library.uploads.append(in: site.library.uploads.takeTurn(at: upload.id)) {
+            let length = try await site.library.uploads.append(in: site.library.uploads.takeTurn(at: upload.id)) {
                 try await admit(request.body.next(), of: upload)
             }
-            return try await site.library.publish(upload: upload.id)
+            if request.head.isChunked {
+                try await site.library.change { $0.uploads[new.id]?.length = ByteCount(length) }
+            }
+            upload.offset = length
+            return try await use(upload)
         } catch {
             try? await site.library.uploads.discard(upload.id)
             throw error
@@ -171,7 +187,7 @@ extension Visit {
             ])
     }
 
-    private func newUpload(_ options: PublishingOptions, length: Int64) -> Upload {
+    func newUpload(_ options: PublishingOptions, length: Int64) -> Upload {
         Upload(
             account: account.name, options: options, length: ByteCount(length), expires: site.now() + Upload.lifetime)
     }

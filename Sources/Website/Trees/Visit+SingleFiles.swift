@@ -11,7 +11,9 @@ extension Visit {
     /// A name without a folder becomes a publication, as with `post --as`.
     func putFile() async throws -> WebResponse {
         let name = try requestedName()
-        guard request.head.value(of: "content-length") != nil, request.head.value(of: "content-range") == nil else {
+        guard request.head.isChunked || request.head.value(of: "content-length") != nil,
+            request.head.value(of: "content-range") == nil
+        else {
             throw HTTPError(.lengthRequired, "Send the whole file, with a Content-Length.")
         }
         try await site.library.checkPath(of: name)
@@ -19,8 +21,7 @@ extension Visit {
         visit.request.body = try request.body.checked(against: request.head)
         let isPublic = try await meetingConditions(on: name) { [visit] _ in
             guard name.isPath else { return try await visit.publishBody(as: name.name).isListed }
-            let file = try await site.library.stage(
-                visit.upload(named: request.segments[request.segments.count - 1]), for: account.name)[0]
+            let file = try await visit.stageBody(named: request.segments[request.segments.count - 1])
             guard try await site.library.apply(TreeChange(name, leadingTo: file)).missing.isEmpty else {
                 throw AdminError(.conflict, "The file was withdrawn at the same moment; send it again.")
             }
@@ -41,6 +42,22 @@ extension Visit {
             try await site.library.end(name)
         }
         return WebResponse(.noContent)
+    }
+
+    /// A post needs its length, so a body in chunks goes to the disk first.
+    private func stageBody(named name: String) async throws -> FileID {
+        guard request.head.isChunked else {
+            return try await site.library.stage(upload(named: name), for: account.name)[0]
+        }
+        return try await receiveBody(as: newUpload(PublishingOptions(name: name), length: 0)) { upload in
+            let post = try postRequest(name, length: Int(upload.offset))
+            // Its bytes must not count twice against the account's disk.
+            try await site.library.change { $0.uploads[upload.id]?.length = .zero }
+            let file = try await site.library.stage(
+                .one(post, site.library.uploads.open(upload).bytes), for: account.name)[0]
+            try? await site.library.uploads.discard(upload.id)
+            return file
+        }
     }
 
     private func requestedName() throws -> StableName {
@@ -83,10 +100,10 @@ extension WebRequestBody {
             }
         guard !stated.isEmpty else { return self }
         let state = Mutex((checks: Array(stated.prefix(4)), left: head.contentLength))
-        let add: @Sendable ([UInt8]) throws(HTTPError) -> Void = { bytes throws(HTTPError) in
+        let add: @Sendable ([UInt8]?) throws(HTTPError) -> Void = { bytes throws(HTTPError) in
             let isWrong = state.withLock { state in
-                for index in state.checks.indices { state.checks[index].hasher.update(data: bytes) }
-                state.left -= bytes.count
+                for index in state.checks.indices { state.checks[index].hasher.update(data: bytes ?? []) }
+                state.left = bytes.map { state.left - $0.count } ?? 0
                 return state.left <= 0 && state.checks.contains { $0.hasher.base64 != $0.digest }
             }
             if isWrong {
@@ -96,7 +113,7 @@ extension WebRequestBody {
         try add([])
         return WebRequestBody { () throws(HTTPError) in
             let bytes = try await next()
-            try add(bytes ?? [])
+            try add(bytes)
             return bytes
         }
     }

@@ -149,7 +149,7 @@ extension Visit {
         .one(try postRequest(name, length: request.head.contentLength), paidBody)
     }
 
-    private func postRequest(_ name: String, length: Int) throws -> PostRequest {
+    func postRequest(_ name: String, length: Int) throws -> PostRequest {
         _ = try TreePath.checked([name])
         try FileNameCheck.check(name)
         return PostRequest(

@@ -41,6 +41,7 @@ def tokens(scene: TreeScene) -> None:
         for name, url in ("direct", scene.node.url), ("proxied", proxy.secure_url):
             job = BuildJob(scene, name, url)
             publish(scene, job)
+            pipe(scene, job)
             job.expect_refusals("another account", "olga/a/", "only below")
             job.expect_refusals("a path with ..", f"{name}/../olga/", "..")
             scene.node.succeed("account", "token", name, "--revoke", job.token)
@@ -48,11 +49,24 @@ def tokens(scene: TreeScene) -> None:
             for option, words in ("disk", "limit"), ("allowance", "allowance"):
                 job = BuildJob(scene, f"{name}-{option[0]}", url, f"--{option}", "1MB")
                 job.expect_refusals(f"--{option} 1MB", f"{job.name}/a/", words)
+                piped = scene.attempt(f"cat app.tar.gz | {job.curl} -T - {url}/{job.name}/a/app", job.root, **job.variables)
+                scene.figures.expect("    a pipe beyond it fails", piped.returncode != 0, True)
                 job.run(f"{job.post} --as {job.name}/a/ notes")
                 scene.figures.expect("    its folder has only what fits", scene.index(f"{job.name}/a/"), ["notes"])
         scene.node.succeed("account", "reset", job.name)
         job.expect_refusals("after a reset", f"{job.name}/a/", "revoked")
         BuildJob(scene, "plain", proxy.url).expect_refusals("over http", "plain/a/", "https")
+
+
+def pipe(scene: TreeScene, job: BuildJob) -> None:
+    """curl sends its input in chunks."""
+    send, paths = f"cat app.tar.gz | {job.curl} -T - {job.url}/{job.name}", ("piped", "pipes/app")
+    for path in paths:
+        job.run(f"{send}/{path}")
+    scene.figures.expect("  pipes that fail", scene.wrong(f"{job.name}/", dict.fromkeys(paths, job.files["app.tar.gz"])), [])
+    damaged = scene.attempt(f"{send}/pipes/damaged -H 'Content-MD5: AAAA'", job.root, **job.variables)
+    scene.figures.expect("  a pipe with another digest", ("digest" in damaged.stdout, scene.index(f"{job.name}/pipes/")), (True, ["app"]))
+    scene.figures.expect("  what is left of them", list((scene.node.data / "uploads").iterdir()), [])
 
 
 def publish(scene: TreeScene, job: BuildJob) -> None:
