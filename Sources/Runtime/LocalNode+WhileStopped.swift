@@ -98,11 +98,16 @@ extension LocalNode {
         return wishes.map(\.0).compactMap(launchOptions.advice).sorted()
     }
 
+    /// Keeps the node's settings from other users, as far as this process may.
+    public static func protectSettings(in data: String) {
+        if exists(in: data) { DataDirectory(named: data).protectConfiguration() }
+    }
+
     /// Corrects what the node counts as sent in this period.
     public static func correct(_ request: UsedRequest, _ settings: Settings) throws {
         try changeLedger(settings) { ledger, database, _ in
             let correction = try UsedCorrection(
-                to: request.amount(), from: ledger.state.leased, in: ledger.state.period)
+                to: request.amount(), from: ledger.state.leased, in: ledger.state.period, database)
             try database.write([.ledger(ledger.state)])
             try correction.save(in: database)
             try UsedCorrection.apply(in: database)
@@ -112,12 +117,13 @@ extension LocalNode {
     private static func enter(_ figures: OwnersFigures, _ settings: Settings) throws {
         try changeLedger(settings) { ledger, database, now in
             var bill = try Bill(in: database, limiting: &ledger, settings, at: now)
+            let correction = try UsedCorrection(
+                shown: figures.shown, from: ledger.state.leased, in: ledger.state.period, database)
             figures.enter(into: &bill, at: now)
             try database.write([.ledger(ledger.state)])
             try database.hold(.bill)
             try bill.save(in: database)
-            try UsedCorrection(shown: figures.shown, from: ledger.state.leased, in: ledger.state.period, database)?
-                .save(in: database)
+            try correction?.save(in: database)
             try UsedCorrection.apply(in: database)
         }
     }

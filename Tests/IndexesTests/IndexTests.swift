@@ -179,11 +179,40 @@ private let key = RecoveryKey(seed: Bytes32(1, 2, 3, 4))
         #expect(isReplaced(by: 4, until: end + .month) && !isReplaced(by: 4000, readAt: late))
     }
 
+    @Test func `proves no estimate`() {
+        let bound = SpendingBound(
+            spent: .gigabytes(7), estimate: .gigabytes(6), of: share, rate: .zero, periodEnds: end, after: nil)
+        #expect(bound.most == .megabytes(7400))
+        #expect([end, end + .month].map(bound.proof(inPeriodUntil:)) == [.gigabytes(1), .zero])
+    }
+
     @Test func `counts only in its period`() {
         let bound = SpendingBound(spent: .gigabytes(7), of: share, rate: .zero, periodEnds: end, after: nil)
         #expect(
             [end, end + .month].map { bound.spent(inPeriodUntil: $0, of: share) } == [
                 .megabytes(7400), .megabytes(400),
+            ])
+    }
+}
+
+@Suite("What is assumed to be spent") struct AssumedSpendingTests {
+    private let end = WallTime(milliseconds: 1000)
+
+    @Test func `leaves the vault's proof and later traffic proven, through any corrections`() {
+        var assumed = AssumedSpending()
+        assumed.note(.zero, becoming: .megabytes(91), proof: .megabytes(86), isEstimate: true, inPeriodUntil: end)
+        #expect(assumed.proven(of: .megabytes(93), inPeriodUntil: end) == .megabytes(88))
+        #expect([end, end + .month].map(assumed.estimate(inPeriodUntil:)) == [.megabytes(5), .zero])
+        assumed.note(.megabytes(93), becoming: .gigabytes(90), isEstimate: false, inPeriodUntil: end)
+        #expect(assumed.proven(of: .gigabytes(90), inPeriodUntil: end) == .megabytes(88))
+        #expect(assumed.estimate(inPeriodUntil: end) == .zero)
+        #expect(assumed.proven(of: .megabytes(3), inPeriodUntil: end + .month) == .megabytes(3))
+    }
+
+    @Test func `admits a figure that is up to an eighth below the proof`() {
+        #expect(
+            [1, 69, 70, 90].map { AssumedSpending.admits(.megabytes($0), after: .megabytes(80)) } == [
+                false, false, true, true,
             ])
     }
 }

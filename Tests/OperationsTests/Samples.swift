@@ -238,7 +238,9 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
 
     let fields = [SettingField(key: "share", label: "Share", hint: "Such as 80GB.", value: "8.0 GB", in: .allowance)]
 
-    func change(_ values: [String: String]) async throws -> [String] { values.map { "\($0) is \($1)." } }
+    func change(_ values: [String: String]) async throws -> LimitChange {
+        LimitChange(notes: values.map { "\($0) is \($1)." })
+    }
 
     func wouldSilence(_ values: [String: String]) -> Bool { false }
 

@@ -1,6 +1,9 @@
+import Allowance
 import Foundation
 import Operations
+import Overlay
 import Primitives
+import Storage
 import Testing
 
 @testable import Runtime
@@ -65,6 +68,29 @@ import Testing
         let allowance = try LocalNode.allowance(Settings(environment: [:], data: path("new")))
         #expect(allowance.spent == .gigabytes(counted))
         #expect(allowance.outlook?.parts?.usedByOthers == .zero)
+    }
+
+    @Test func `never give back what their records prove`() throws {
+        defer { try? FileManager.default.removeItem(at: folder) }
+        _ = try makeNode()
+        let old = try Settings(environment: [:], data: path("old"))
+        var ledger = Ledger(old, nil, at: SystemClock.wallTime).state
+        ledger.leased = ClassTotals(serving: .gigabytes(4))
+        try Database(at: DataDirectory(named: path("old")).databasePath).write([.ledger(ledger)])
+        _ = try LocalNode.restore(backUp(), to: path("new"), used: nil, environment: [:])
+        let new = try Settings(environment: [:], data: path("new"))
+        #expect(throws: AdminError.self) {
+            try LocalNode.setLimits(["providerShows": "4MB"], in: path("new"), environment: [:])
+        }
+        for node in [old, new] {
+            #expect(throws: AdminError.self) { try LocalNode.correct(UsedRequest(used: "4MB"), node) }
+        }
+        #expect(try LocalNode.allowance(new).spent == .gigabytes(8))
+        let counted = try ["50GB", "5GB", "3.6GB"].map { figure in
+            try LocalNode.correct(UsedRequest(used: figure), new)
+            return try LocalNode.allowance(new).spent
+        }
+        #expect(counted == [.gigabytes(50), .gigabytes(5), .gigabytes(4)])
     }
 
     @Test func `grant nothing twice`() throws {

@@ -10,20 +10,22 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
 
     public let periodEnds: WallTime
     public let most: ByteCount
-    /// What was spent when the bound was set.
+    /// What was spent when the bound was set, without estimates.
     private let spent: ByteCount
     private let dayEnds: WallTime
     private let beforeDay: ByteCount
 
     /// - Parameters:
+    ///   - estimate: the part of `spent` that is only estimated.
     ///   - reserved: what responses in progress may still send.
     ///   - limit: the smaller of the share and the daily limit; nil if there is none.
     ///   - rate: what the node has spent in the last second.
     ///   - today: its end, and the part of `spent` that belongs to it; nil if the node does not count days.
     ///   - last: is kept while half of the margin is left, and not more than twice as much.
     public init(
-        spent: ByteCount, reserved: ByteCount = .zero, of limit: ByteCount?, rate: ByteCount, periodEnds: WallTime,
-        today: (ends: WallTime, spent: ByteCount)? = nil, after last: SpendingBound?
+        spent: ByteCount, estimate: ByteCount = .zero, reserved: ByteCount = .zero, of limit: ByteCount?,
+        rate: ByteCount, periodEnds: WallTime, today: (ends: WallTime, spent: ByteCount)? = nil,
+        after last: SpendingBound?
     ) {
         let margin = limit.map { max($0 / 20, Self.leastMargin, rate * (2 * Self.delay)) }
         if let last, last.periodEnds == periodEnds,
@@ -31,7 +33,8 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
         {
             self = last
         } else {
-            (self.periodEnds, most, self.spent) = (periodEnds, spent + reserved + (margin ?? .zero), spent)
+            (self.periodEnds, most) = (periodEnds, spent + reserved + (margin ?? .zero))
+            self.spent = max(.zero, spent - estimate)
             (dayEnds, beforeDay) = (today?.ends ?? periodEnds, today.map { max(.zero, spent - $0.spent) } ?? .zero)
         }
     }
@@ -42,14 +45,17 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
         end <= periodEnds ? most : limit.map { $0 / 20 } ?? .zero
     }
 
-    /// Whether this can be the provider's figure for the period. A node counts up to an eighth more than its provider.
+    /// What was certainly spent in the period that ends at this time.
+    public func proof(inPeriodUntil end: WallTime) -> ByteCount { end <= periodEnds ? spent : .zero }
+
+    /// Whether this can be the provider's figure for the period.
     public func admits(_ figure: ByteCount, inPeriodUntil end: WallTime) -> Bool {
-        end > periodEnds || figure >= spent - spent / 8
+        AssumedSpending.admits(figure, after: proof(inPeriodUntil: end))
     }
 
     /// The part of it that was certainly spent before the present day.
     public func spent(beforeDayOf now: WallTime) -> ByteCount {
-        now >= periodEnds ? .zero : now < dayEnds ? beforeDay : spent
+        now >= periodEnds ? .zero : now < dayEnds ? beforeDay : max(beforeDay, spent)
     }
 
     public func encode(into writer: inout WireWriter) {

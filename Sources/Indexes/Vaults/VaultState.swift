@@ -30,7 +30,7 @@ public struct VaultState: Codable, Equatable, Sendable {
     var choice: Choice?
     /// When the owner has last said what is spent. Earlier estimates do not count.
     public var correctedAt: Int64?
-    /// That of the last restore; nil once the owner has corrected it.
+    /// That of the last restore, or of the owner's last correction.
     public var spending: RestoredSpending?
     /// That of the latest version that this copy has made; nil if the node has no limit.
     public internal(set) var mark: SpendingMark?
@@ -107,8 +107,8 @@ public struct VaultState: Codable, Equatable, Sendable {
     /// Whether the version's bound may have bytes that this copy's ledger lacks.
     public func lacksSpending(of version: VaultVersion, with own: Lineage) -> Bool {
         let time = version.note.readAt.milliseconds
-        return isRelated(to: version) && time > correctedAt ?? 0
-            && spending?.replaces(version.note.bound, readAt: version.note.readAt) != true
+        let isReplaced = spending?.replaces(version.note.bound, readAt: version.note.readAt)
+        return isRelated(to: version) && !(isReplaced ?? (time <= correctedAt ?? 0))
             && (time > readAt || !own.hasChanges(of: version.lineage))
     }
 

@@ -271,6 +271,8 @@ public struct AllowanceView: Codable, Equatable, Sendable {
     /// After a change of the limits: advice for the operator, for example how to make the change permanent, or which of
     /// the new limits are exceeded already.
     public var notes: [String]?
+    /// True after a change that counts only once the node has started again, as it is doing.
+    public var startsAgain: Bool?
     /// The part of `remaining` that is only for readers of the files posted here, and the rest.
     public var kept: ByteCount?
     public var lendable: ByteCount?

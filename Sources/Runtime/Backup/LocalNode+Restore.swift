@@ -103,7 +103,7 @@ extension LocalNode {
         var gaps = try database.repair().sentence(path: directory.databasePath).map { [$0] } ?? []
         try database.noteInheritedSources(settings.sources, written: written.map { min($0, SystemClock.wallTime) })
         let missing = try placeFiles(from: unpacked, in: directory, database)
-        var (vault, beforeToday) = (try VaultState(in: database), ByteCount.zero)
+        var (vault, beforeToday, proof) = (try VaultState(in: database), ByteCount.zero, ByteCount.zero)
         let (now, periodEnds) = (SystemClock.wallTime, settings.period(containing: SystemClock.wallTime).ends)
         let recorded = try Self.recorded(in: database, settings, at: now).leased.sum
         // Printed figures have three digits.
@@ -127,7 +127,8 @@ extension LocalNode {
                 (figure, isFigureTooLow) = (nil, true)
             }
             let bound = note.bound.spent(inPeriodUntil: periodEnds, of: settings.strictestLimit)
-            used = (figure ?? max(used ?? .zero, min(bound, settings.share))) + traffic
+            proof = note.bound.proof(inPeriodUntil: periodEnds)
+            used = max(proof, figure ?? max(used ?? .zero, min(bound, settings.share))) + traffic
             beforeToday = note.bound.spent(beforeDayOf: SystemClock.wallTime)
         }
         vault.spending = RestoredSpending(figure: figure, periodEnds: periodEnds, at: now)
@@ -135,7 +136,8 @@ extension LocalNode {
         try database.set(nil, for: .usedCorrection)
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
-        let ledger = try count(used, beforeToday: beforeToday, in: database, settings)
+        let ledger = try count(
+            used, proof: proof, isEstimate: figure == nil, beforeToday: beforeToday, in: database, settings)
         if case .backup = origin {
             // These may have become the only copies since the backup.
             try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
@@ -234,7 +236,10 @@ extension LocalNode {
     }
 
     /// Counts as spent what a vault says may have been.
-    static func raiseSpent(to bound: SpendingBound, in database: Database, _ limits: Settings) throws {
+    /// - Parameter isEstimate: false to count only what the vault proves.
+    static func raiseSpent(to bound: SpendingBound, isEstimate: Bool = true, in database: Database, _ limits: Settings)
+        throws
+    {
         var now = SystemClock.wallTime
         let stored = try database.load(withHoldings: false).ledger
         if !SystemClock.isSynchronised {
@@ -242,10 +247,16 @@ extension LocalNode {
             let last = max(stored?.period.ends ?? bound.periodEnds, bound.periodEnds) + .milliseconds(-1)
             now = min(max(now, limits.period(containing: last).starts), last)
         }
-        let most = min(
-            bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit), limits.share)
-        guard Ledger(limits, stored, at: now, lead: .zero).state.leased.sum < most else { return }
-        _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits, at: now)
+        let (ends, ledger) = (limits.period(containing: now).ends, Ledger(limits, stored, at: now, lead: .zero).state)
+        let proof = bound.proof(inPeriodUntil: ends)
+        let most = min(isEstimate ? bound.spent(inPeriodUntil: ends, of: limits.strictestLimit) : proof, limits.share)
+        if ledger.leased.sum < most {
+            _ = try count(
+                most, proof: proof, isEstimate: true, beforeToday: bound.spent(beforeDayOf: now), in: database, limits,
+                at: now)
+        } else if let stored, stored.period.ends == ends {
+            try database.write(stored, assumingAllBeyond: stored.leased.sum, proof: proof, isEstimate: true)
+        }
     }
 
     /// Leaves the rest of the ledger as it is, since this happens after each crash.
@@ -254,7 +265,7 @@ extension LocalNode {
         let missing = min(mark.spent(inPeriodUntil: ledger.period.ends), limits.share) - ledger.leased.sum
         guard missing > .zero else { return }
         ledger.leased[.serving] += missing
-        try database.write([.ledger(ledger)])
+        try database.write(ledger, assumingAllBeyond: ledger.leased.sum - missing, isEstimate: true)
     }
 
     /// What the database has of the current period.
@@ -266,8 +277,8 @@ extension LocalNode {
 
     /// Records how much was sent in the current period.
     private static func count(
-        _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings,
-        at now: WallTime = SystemClock.wallTime
+        _ used: ByteCount?, proof: ByteCount, isEstimate: Bool, beforeToday: ByteCount, in database: Database,
+        _ limits: Settings, at now: WallTime = SystemClock.wallTime
     ) throws -> LedgerState {
         let last = try recorded(in: database, limits, at: now)
         let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
@@ -278,7 +289,7 @@ extension LocalNode {
         var state = LedgerState(
             period: last.period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
         state.settled = last.settled
-        try database.write([.ledger(state)])
+        try database.write(state, assumingAllBeyond: last.leased.sum, proof: proof, isEstimate: isEstimate)
         return state
     }
 }

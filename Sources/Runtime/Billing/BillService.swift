@@ -65,17 +65,19 @@ final class BillService: Service {
         try? await save()
     }
 
-    /// - Returns: whether the figures also correct the ledger, which takes a new start.
-    func enter(_ figures: OwnersFigures) async throws -> Bool {
+    /// Nil unless the figures also correct the ledger, which takes a new start.
+    func correction(by figures: OwnersFigures?) async throws -> UsedCorrection? {
+        guard let shown = figures?.shown, let period = await inbox.ask({ $0.ledger.state.period }) else { return nil }
+        return try await writeQueue.perform { [allowance] in
+            try UsedCorrection(shown: shown, from: allowance.usage.spent, in: period, $0)
+        }
+    }
+
+    func enter(_ figures: OwnersFigures, with correction: UsedCorrection?) async throws {
         state.withLock { figures.enter(into: &$0.bill, at: $0.now) }
         await update(isForced: true)
         try await save()
-        guard let period = await inbox.ask({ $0.ledger.state.period }) else { return false }
-        return try await writeQueue.perform { [allowance] in
-            let correction = try UsedCorrection(shown: figures.shown, from: allowance.usage.spent, in: period, $0)
-            try correction?.save(in: $0)
-            return correction != nil
-        }
+        try await writeQueue.perform { try correction?.save(in: $0) }
     }
 
     /// The limits that would follow from these settings and figures. Nothing is changed.

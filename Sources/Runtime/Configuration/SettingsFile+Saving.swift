@@ -26,15 +26,24 @@ extension SettingsFile {
         let path = URL(filePath: data + "/" + name).resolvingSymlinksInPath().path(percentEncoded: false)
         let draft = "\(path).\(getpid())"
         defer { unlink(draft) }
-        do {
+        do throws(StorageError) {
             // The wait for the disk comes before the comparison, so that hardly any time is left for an edit after it.
             try DataDirectory(named: data).write(configuration: new, asDraft: draft)
             guard text(atPath: path) == old else { return false }
-            guard rename(draft, path) == 0 else { throw POSIXError(.EIO) }
+            guard rename(draft, path) == 0 else { throw StorageError(code: errno, path: path) }
             return true
-        } catch {
+        } catch .noPermission {
             throw SettingsError(path, "the file cannot be written; check its owner and permissions")
+        } catch .system(_, EBUSY) {
+            throw SettingsError(path, "the file cannot be replaced, since it is mounted by itself; edit it by hand")
+        } catch {
+            throw SettingsError(sentence: "\(error.at(path))")
         }
+    }
+
+    /// Whether a file has a place for notifications, or a URL with a user or a query.
+    static func mayHaveSecrets(atPath path: String) -> Bool {
+        text(atPath: path)?.contains(#/(?m)^[^#\n]*(?:\bnotify(?:Address)?["']?\s*:|://\S*[@?])/#) == true
     }
 
     /// Returns the text of the file. A missing file counts as empty. Nil if reading or decoding as UTF-8 fails.

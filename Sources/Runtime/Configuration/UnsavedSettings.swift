@@ -3,6 +3,8 @@
 struct UnsavedSettings {
     private var entries: [Settings.Key: (value: String, inFile: String?)] = [:]
 
+    var isEmpty: Bool { entries.isEmpty }
+
     /// - Parameter file: the present `node.yaml`, which lacks these values.
     mutating func add(_ values: [Settings.Key: String], missingFrom file: SettingsFile?) {
         for (key, value) in values { entries[key] = (value, file?.text(of: key)) }

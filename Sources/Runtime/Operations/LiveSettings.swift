@@ -23,6 +23,8 @@ final class LiveSettings: LimitOperations {
     /// The flags and environment variables from the node's start, except those that a command has since overridden.
     private let launchOptions: Mutex<Settings.LaunchOptions>
     private let unsaved = Mutex(UnsavedSettings())
+    /// The sentences on mistakes in `node.yaml`, as it was last read.
+    private let mistakes: Mutex<[String]>
     /// Held from reading `node.yaml` until the result is written or in force. Otherwise an older reading could replace a
     /// newer one, and undo a lower limit.
     private let turn = Mutex(())
@@ -41,6 +43,7 @@ final class LiveSettings: LimitOperations {
         self.alerts = alerts
         self.restart = restart
         self.logger = logger
+        mistakes = Mutex(settings.warnings)
         launchOptions = Mutex(settings.launchOptions.without(try? SettingsFile(directory: settings.data)))
     }
 
@@ -60,9 +63,40 @@ final class LiveSettings: LimitOperations {
 
     /// Reads `node.yaml` again, and applies the settings that can change while the node runs.
     func reload() async {
-        DataDirectory(named: data).protectConfiguration()
-        guard let old = turn.withLock({ _ in readAgain() }) else { return }
+        let old = turn.withLock { _ in readAgain() }
+        maintainFile()
+        guard let old else { return }
         for note in await enforce(since: old) { logger.warning("\(note)") }
+    }
+
+    /// Saves what `node.yaml` lacks, keeps it from other users, and reports what is still wrong with it.
+    func maintainFile() {
+        let exposed = DataDirectory(named: data).protectConfiguration().filter(SettingsFile.mayHaveSecrets).map {
+            "All users of this machine can read \($0), which may have passwords, and the node cannot change that; give "
+                + "the file to the node's user, and run `chmod 640 \($0.shellQuoted)`."
+        }
+        turn.withLock { _ in alerts.warn(mistakes.withLock(\.self) + saveAgain() + exposed) }
+    }
+
+    /// Returns a sentence if values are still unsaved.
+    private func saveAgain() -> [String] {
+        guard !unsaved.withLock(\.isEmpty) else { return [] }
+        let values = unsavedValues
+        do throws(SettingsError) {
+            if !values.isEmpty, try !SettingsEdit(values, in: data, launchOptions.withLock(\.self)).write() {
+                return saveAgain()
+            }
+            unsaved.withLock { $0 = UnsavedSettings() }
+            return []
+        } catch {
+            return [Self.sentence(onUnsaved: values, error)]
+        }
+    }
+
+    private static func sentence(onUnsaved values: [Settings.Key: String], _ error: SettingsError) -> String {
+        let names = values.keys.map { "“\($0.rawValue)”" }.sorted()
+        return "The change of \(names.inSentence) applies, but is not saved yet, so a restart would undo it. The node "
+            + "saves it as soon as it can. \(error)"
     }
 
     /// Lets `write` change the `node.yaml` of a data directory, and applies the result.
@@ -83,7 +117,7 @@ final class LiveSettings: LimitOperations {
             new = try Settings(overrides: options.overrides, environment: options.environment, data: data)
             try new.refuseEmptyFile()
         } catch {
-            alerts.warn(["The settings were not read again, and stay as they were: \(error)"])
+            mistakes.withLock { $0 = ["The settings were not read again, and stay as they were: \(error)"] }
             return nil
         }
         let changed = current.changes(to: new)
@@ -115,24 +149,31 @@ final class LiveSettings: LimitOperations {
         return declared.filter { $0.group != .notifications || current.notify == nil } + [spent, shown]
     }
 
-    func change(_ values: [String: String]) async throws(AdminError) -> [String] {
+    func change(_ values: [String: String]) async throws -> LimitChange {
         let figures = try OwnersFigures(values)
-        var (old, notes) = try turn.withLock { _ throws(AdminError) in
+        let correction = try await bill.correction(by: figures)
+        var (old, change) = try turn.withLock { _ throws(AdminError) in
             while true { if let outcome = try write(values) { return outcome } }
         }
+        maintainFile()
         // A figure belongs to the new settings.
-        notes += await enforce(since: old)
-        guard let figures else { return notes }
-        let correctsLedger = try? await bill.enter(figures)
-        if correctsLedger == nil { notes.append("The figure cannot be saved yet; check the disk.") }
+        change.notes += await enforce(since: old)
+        guard let figures else { return change }
+        do {
+            try await bill.enter(figures, with: correction)
+            change.startsAgain = correction != nil
+        } catch {
+            change.notes.append("The figure cannot be saved yet; check the disk.")
+            change.isSaved = false
+        }
         await tellRemaining()
-        if correctsLedger == true {
-            notes.append(
+        if change.startsAgain {
+            change.notes.append(
                 "This replaces the restore's estimate. The node starts again for that, which ends its longer downloads."
             )
             restart.request()
         }
-        return notes
+        return change
     }
 
     func wouldSilence(_ values: [String: String]) -> Bool {
@@ -147,9 +188,9 @@ final class LiveSettings: LimitOperations {
         return after < min(before, OwnersReserve.size)
     }
 
-    /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator; nil if
+    /// Saves the values of a command. Returns the settings that were in force, and the outcome; nil if
     /// somebody has edited the file meanwhile.
-    private func write(_ values: [String: String]) throws(AdminError) -> (Settings, [String])? {
+    private func write(_ values: [String: String]) throws(AdminError) -> (Settings, LimitChange)? {
         var given = unsavedValues
         for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] ?? given[key] }
         let before = launchOptions.withLock(\.self)
@@ -159,17 +200,18 @@ final class LiveSettings: LimitOperations {
         } catch {
             throw AdminError(.unusable, "\(error)")
         }
-        var notes = given.keys.compactMap(before.advice).sorted()
+        var change = LimitChange(notes: given.keys.compactMap(before.advice).sorted())
         do {
             guard try edit.write() else { return nil }
             unsaved.withLock { $0 = UnsavedSettings() }
         } catch {
             let file = try? SettingsFile(directory: data)
             unsaved.withLock { $0.add(given, missingFrom: file) }
-            notes.append("The change lasts only until the node stops: \(error)")
+            if !given.isEmpty { change.notes.append(Self.sentence(onUnsaved: given, error)) }
+            change.isSaved = given.isEmpty
         }
         launchOptions.withLock { $0.forget(given.keys) }
-        return (adopt(edit.settings), notes)
+        return (adopt(edit.settings), change)
     }
 
     func save(_ change: ListChange) async throws(AdminError) {
@@ -197,7 +239,7 @@ final class LiveSettings: LimitOperations {
     private func adopt(_ new: Settings) -> Settings {
         let old = current
         limits.takeOver(new)
-        alerts.warn(new.warnings)
+        mistakes.withLock { $0 = new.warnings }
 
         server.setRate(new.rate)
         inbox.post(.line(.bound(new.speedBound)))

@@ -63,6 +63,7 @@ struct StatusReader: StatusOperations {
             share: settings.share,
             period: overlay.ledger.state.period, startedAt: startedAt, wallClock: SystemClock.wallTime,
             now: clock.now, troubles: alerts.current)
+        facts.freeForUploads = (try? PieceFolder(reading: settings.data).freeDisk()) ?? .max
         facts.door = PublicServerView(serverCounts())
         facts.datagrams = DatagramsView(
             datagrams.counts, inboxFull: inbox.dropped, disbelieved: statementVerifier.rejections)
@@ -115,6 +116,7 @@ struct StatusReader: StatusOperations {
     /// reachability are repeated only if they have raised an alert. The network's name is always checked again.
     func repeatFailedChecks() async {
         buckets.report()
+        liveSettings.maintainFile()
         async let nameCheck: Void = recheckNetworkName()
         if alerts.current.contains(where: { [.proxyPaths, .proxySilent, .proxyBuffering].contains($0.kind) }) {
             await checks.proxy.hasten(within: Self.checkPatience)

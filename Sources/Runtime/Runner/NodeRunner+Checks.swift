@@ -27,7 +27,7 @@ extension NodeRunner {
             MachineCheck(
                 settings: network.liveSettings, card: card, secureAddress: secureAddress,
                 currentNetwork: currentNetwork, server: network.server,
-                folders: [PieceFolder(reading: data.path), folder], alerts: alerts),
+                files: folder, alerts: alerts),
         ]
     }
 

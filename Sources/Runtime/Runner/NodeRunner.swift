@@ -240,6 +240,7 @@ struct NodeRunner {
                 try checkedClock.save(in: database)
             }
         }
+        network.liveSettings.maintainFile()
         let settings = network.liveSettings.current
         if let next = try await finish(with: settings) { return next }
         return innerRestart.isWanted ? await restart(after: settings) : nil

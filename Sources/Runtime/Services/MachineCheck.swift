@@ -21,8 +21,8 @@ struct MachineCheck: Service {
     let secureAddress: OwnURLs
     let currentNetwork: CurrentNetwork
     let server: PublicServer
-    /// The folder of the files, and the data directory. They may be on different disks.
-    let folders: [PieceFolder]
+    /// It may be on another disk than the data directory.
+    let files: PieceFolder
     let alerts: ActiveAlerts
 
     func run() async throws {
@@ -36,6 +36,7 @@ struct MachineCheck: Service {
                     isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
                 alerts.update(.ignoredSettings, ignored.isEmpty ? nil : ignored.joined(separator: " "))
                 checkDisks()
+                settings.maintainFile()
                 let counts = server.counts
                 let sentence = refusals(with: usable) { counts[$0] - before[$0] }
                 if let sentence { alerts.raise(.readersLimited, sentence) }
@@ -47,9 +48,9 @@ struct MachineCheck: Service {
     }
 
     private func checkDisks() {
-        for folder in folders {
+        for (folder, hasFiles) in [(files, true), (PieceFolder(reading: settings.current.data), false)] {
             guard let (free, size) = try? folder.space(),
-                let sentence = Self.advice(on: folder.path, free: free, of: size)
+                let sentence = Self.advice(on: folder.path, free: free, of: size, hasFiles: hasFiles)
             else { continue }
             return alerts.raise(.diskNearlyFull, sentence)
         }
@@ -57,8 +58,14 @@ struct MachineCheck: Service {
     }
 
     /// Nil unless the disk is nearly full.
-    static func advice(on path: String, free: ByteCount, of size: ByteCount) -> String? {
+    /// - Parameter hasFiles: false if it has only the rest of the data directory.
+    static func advice(on path: String, free: ByteCount, of size: ByteCount, hasFiles: Bool = true) -> String? {
         guard free < min(size / 20, ampleRoom) else { return nil }
+        guard hasFiles else {
+            return
+                "The disk of \(path) is nearly full: uploads to the website wait there, and it has room for \(free) of "
+                + "them. Make room there, since the node's records need some too."
+        }
         let room = free == .zero ? "no more files can be stored" : "only \(free) can still be stored"
         return "The disk of \(path) is nearly full: \(room), and an upload needs twice its size. Make room there, or "
             + "withdraw files that you no longer need."

@@ -26,6 +26,7 @@ final class CatchUpService: Service {
     let records: VaultRecords
     /// Whoever makes a version holds the lock of the vault.
     let locks = KeyedLocks<IndexPointer.Kind>()
+    let assumed: Mutex<AssumedSpending>
     private let restart: InnerRestart
     private let worker = Worker()
     private let machine: Mutex<CatchUp>
@@ -38,6 +39,7 @@ final class CatchUpService: Service {
         (records, restart) = (VaultRecords(runner.database), runner.innerRestart)
         machine = Mutex(CatchUp(of: context.own, runner.vaultState, steps: try runner.database.steps()))
         counted = Mutex((runner.overlay.initial.ledger.state.period.ends, context.allowance.usage.spent.sum))
+        assumed = Mutex(try AssumedSpending(in: runner.database))
         follow(context.ranked(forVaultOf: context.own, among: runner.overlay.initial.membership.members))
         buckets.sweeper.mayDelete.withLock { $0 = { [weak self] in try await self?.isUndisputed() == true } }
     }
@@ -227,19 +229,27 @@ final class CatchUpService: Service {
         let usage = context.allowance.usage
         let most = min(
             bound.spent(inPeriodUntil: period.ends, of: context.settings.current.strictestLimit), usage.limits.share)
-        counted.withLock { counted in
-            let missing = most - (counted.periodEnds == period.ends ? counted.bytes : .zero)
-            guard missing > .zero else { return }
-            count(missing: missing, after: usage)
-            counted = (period.ends, most)
+        let old = counted.withLock { counted in
+            let old = counted.periodEnds == period.ends ? counted.bytes : .zero
+            counted = (period.ends, max(old, most))
+            return old
         }
+        // The proof is of other runs, so it does not include what this one has sent.
+        let proof = bound.proof(inPeriodUntil: period.ends) + max(.zero, usage.spent.sum - old)
+        await count(missing: max(.zero, most - old), proof: proof, after: usage)
         handle(.counted(bound))
     }
 
-    func count(missing: ByteCount, after usage: AllowanceSnapshot) {
-        _ = context.allowance.record(
-            min(missing, max(.zero, usage.limits.share - usage.spent.sum)), likely: .zero, for: .serving,
-            in: usage.periodNumber)
+    func count(missing: ByteCount, proof: ByteCount = .zero, after usage: AllowanceSnapshot) async {
+        let old = usage.spent.sum
+        let added = min(missing, max(.zero, usage.limits.share - old))
+        _ = context.allowance.record(added, likely: .zero, for: .serving, in: usage.periodNumber)
+        guard let ends = await context.inbox.ask({ $0.ledger.state.period.ends }) else { return }
+        assumed.withLock { $0.note(old, becoming: old + added, proof: proof, isEstimate: true, inPeriodUntil: ends) }
+        // If this is not saved, the estimate counts as proven.
+        try? await context.writeQueue.perform { [self] in
+            try $0.set(encoding: assumed.withLock(\.self), for: .assumedSpending)
+        }
     }
 }
 

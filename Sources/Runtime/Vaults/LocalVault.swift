@@ -79,8 +79,8 @@ struct LocalVault: Sendable {
     ) throws -> VaultState? {
         let (version, own) = try (found.completed(by: Database(at: path).steps()), Lineage(database.steps()))
         guard before.isBehind(version, with: own) else { return nil }
-        if before.lacksSpending(of: version, with: own) {
-            try LocalNode.raiseSpent(to: version.note.bound, in: database, settings)
+        if case let isEstimate = before.lacksSpending(of: version, with: own), isEstimate || before.isRestored {
+            try LocalNode.raiseSpent(to: version.note.bound, isEstimate: isEstimate, in: database, settings)
         }
         var state = before
         let endsFork = state.take(version, over: own, at: SystemClock.wallTime)

@@ -140,8 +140,9 @@ final class Recovery: RecoveryOperations {
         guard !restart.isWanted, let period = await context.inbox.ask({ $0.ledger.state.period }) else {
             throw AdminError.catchingUp
         }
-        let correction = try UsedCorrection(to: request.amount(), from: context.allowance.usage.spent, in: period)
-        try await context.writeQueue.perform { try correction.save(in: $0) }
+        try await context.writeQueue.perform {
+            try UsedCorrection(to: request.amount(), from: context.allowance.usage.spent, in: period, $0).save(in: $0)
+        }
         restart.request()
     }
 }

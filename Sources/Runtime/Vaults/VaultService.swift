@@ -80,7 +80,7 @@ final class VaultService: Service {
                     context.changes.beginNewRun()
                     catchUp.handle(.wasSuspended)
                     if let mark = progress.mark.take() {
-                        catchUp.count(missing: mark.way, after: context.allowance.usage)
+                        await catchUp.count(missing: mark.way, after: context.allowance.usage)
                     }
                 }
                 await step(&progress)
@@ -119,7 +119,9 @@ final class VaultService: Service {
     private func update(_ progress: inout Progress, _ candidates: [Member], _ ledger: LedgerState) async {
         let (usage, start, last) = (context.allowance.usage, worker.now, shared.withLock(\.version))
         let bound = SpendingBound(
-            spent: usage.spent.sum, reserved: usage.reserved.sum, of: context.settings.current.strictestLimit,
+            spent: usage.spent.sum,
+            estimate: catchUp.assumed.withLock { $0.estimate(inPeriodUntil: ledger.period.ends) },
+            reserved: usage.reserved.sum, of: context.settings.current.strictestLimit,
             rate: max(.zero, usage.spent.sum - (last == nil ? usage.spent.sum : progress.spent ?? usage.spent.sum)),
             periodEnds: ledger.period.ends,
             today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum) } },

@@ -22,6 +22,9 @@ public enum StoredValue: String, CaseIterable, Sendable {
     /// Those of other publishers.
     case heldBlocks = "readers.heldBlocks"
     case mirrorChecks = "mirrors.checks"
+    case assumedSpending
+    /// The hashes of the addresses from which an owner has last used the website.
+    case ownersAddresses
 
     case store
     case mirrors = "owner.mirrors"
@@ -76,7 +79,8 @@ public enum StoredValue: String, CaseIterable, Sendable {
     public var scope: Scope {
         switch self {
         case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census,
-            .runningBoot, .settledSpending, .knownTime, .readerCounts, .heldBlocks, .mirrorChecks:
+            .runningBoot, .settledSpending, .knownTime, .readerCounts, .heldBlocks, .mirrorChecks, .assumedSpending,
+            .ownersAddresses:
             .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
             .mirrors, .mirrorBounds:

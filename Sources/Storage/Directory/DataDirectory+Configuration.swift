@@ -21,13 +21,27 @@ extension DataDirectory {
         if geteuid() == 0, stat(identityPath, &facts) == 0 { _ = lchown(draft, facts.st_uid, facts.st_gid) }
     }
 
-    /// Takes all permissions from other users, for `node.yaml` and for copies such as `node.yaml.newer`. Only the node's user may call
-    /// this: if a file belongs to somebody else, the node may depend on these permissions.
-    public func protectConfiguration() {
-        for name in (try? names(in: path)) ?? [] where name.hasPrefix("node.yaml") {
-            let file = "\(path)/\(name)"
+    /// Takes all permissions from other users, for `node.yaml` and for copies such as `node.yaml.newer`. If a file
+    /// is not the node's, the node may depend on these permissions. So root's becomes the node's, and another user's stays.
+    /// - Returns: the paths of the files that others can still read.
+    @discardableResult
+    public func protectConfiguration() -> [String] {
+        var node = stat()
+        if stat(identityPath, &node) != 0 { (node.st_uid, node.st_gid) = (geteuid(), getegid()) }
+        let isNode = geteuid() == node.st_uid
+        let files = ((try? names(in: path)) ?? []).filter { $0.hasPrefix("node.yaml") }.map { "\(path)/\($0)" }
+        return files.sorted().filter { file in
             var facts = stat()
-            if stat(file, &facts) == 0, facts.st_mode & 0o007 != 0 { chmod(file, facts.st_mode & 0o770) }
+            guard stat(file, &facts) == 0, facts.st_mode & 0o007 != 0 else { return false }
+            // The node's user could otherwise have root change any file, by a link to it.
+            let descriptor = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC | (isNode ? 0 : O_NOFOLLOW))
+            defer { close(descriptor) }
+            let isReadable = facts.st_mode & 0o004 != 0
+            guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG, isNode || facts.st_nlink == 1
+            else { return isReadable }
+            if facts.st_uid == node.st_uid { return fchmod(descriptor, facts.st_mode & 0o770) != 0 && isReadable }
+            guard facts.st_uid == 0, facts.st_mode & 0o004 != 0 else { return isReadable }
+            return fchown(descriptor, node.st_uid, node.st_gid) != 0 || fchmod(descriptor, facts.st_mode & 0o750) != 0
         }
     }
 }

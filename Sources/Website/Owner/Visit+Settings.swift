@@ -8,8 +8,7 @@ import Primitives
 extension Visit {
     static let settingsPath = "/-/settings"
 
-    /// - Parameter notes: the node's advice after a change.
-    func settingsPage(notes: [String] = []) async throws -> WebResponse {
+    func settingsPage(after change: LimitChange? = nil) async throws -> WebResponse {
         // The page's other forms send none of these fields.
         var own = self
         if request.head.pathText != Self.settingsPath { own.refusal = nil }
@@ -30,10 +29,10 @@ extension Visit {
             Page(
                 title: "Settings", lead: "Changes apply at once, and are saved in <code>node.yaml</code>.",
                 content: """
-                    \(each: notes.map { #"<p class="problem">\#($0)</p>"# })
+                    \(each: (change?.notes ?? []).map { #"<p class="problem">\#($0)</p>"# })
                     \(markup: postForm(to: Self.settingsPath, "\(each: groups)\(markup: question)", button: "Save"))
                     \(markup: try notificationsSection())\(markup: elsewhere)
-                    """, notice: notes.isEmpty ? nil : Notice.saved.markup))
+                    """, notice: change?.isSaved == true ? Notice.saved.markup : nil))
     }
 
     private func markup(of group: SettingField.Group, _ settings: [SettingField]) -> Markup? {
@@ -101,10 +100,10 @@ extension Visit {
     }
 
     func save(_ values: [(key: String, value: String)]) async throws -> WebResponse {
-        let notes: [String]
+        let change: LimitChange
         let limits = try site.node.operations.limits
         do {
-            notes = values.isEmpty ? [] : try await limits.change(Dictionary(uniqueKeysWithValues: values))
+            change = values.isEmpty ? LimitChange() : try await limits.change(Dictionary(uniqueKeysWithValues: values))
         } catch let error as AdminError {
             // The sentence begins with the flag of the command that does the same.
             let flag = error.sentence.prefixMatch(of: #/--([a-z-]+): /#)
@@ -116,6 +115,6 @@ extension Visit {
                 error.kind, sentence.prefix(1).uppercased() + sentence.dropFirst(), field: (cause ?? values[0]).key)
         }
         site.node.forgetSnapshot()
-        return notes.isEmpty ? .redirect(to: Self.settingsPath, .saved) : try await settingsPage(notes: notes)
+        return change.notes.isEmpty ? .redirect(to: Self.settingsPath, .saved) : try await settingsPage(after: change)
     }
 }

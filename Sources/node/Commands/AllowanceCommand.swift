@@ -136,9 +136,15 @@ struct AllowanceCommand: AsyncParsableCommand {
             {
                 throw tooOld
             }
+            let status: StatusView? = providerShows == nil ? nil : try await daemon.ask(AdminAPI.Path.status)
             var view: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, changes)
+            let notes = view.notes ?? []
+            if let status, view.startsAgain == true {
+                try await daemon.waitForStart(after: status)
+                view = try await daemon.ask(AdminAPI.Path.allowance)
+            }
             if providerShows != nil, view.outlook?.providerShowedAt == nil { throw tooOld }
-            view.notes = (view.notes ?? []) + [remark(before.limits, view.limits, option)].compactMap(\.self)
+            view.notes = notes + [remark(before.limits, view.limits, option)].compactMap(\.self)
             return try show(view)
         }
         let notes = try changeStopped(in: data, option, environment: ProcessInfo.processInfo.environment)
@@ -148,13 +154,20 @@ struct AllowanceCommand: AsyncParsableCommand {
 
     private func correct(_ request: UsedRequest) async throws {
         let data = try commonOptions.data.directory()
+        let view: AllowanceView
         if LocalNode.exists(in: data), !LocalNode.isRunning(in: data) {
-            try LocalNode.correct(request, Settings(environment: ProcessInfo.processInfo.environment, data: data))
+            let settings = try Settings(environment: ProcessInfo.processInfo.environment, data: data)
+            try LocalNode.correct(request, settings)
+            view = try LocalNode.allowance(settings)
         } else {
-            let _: UsedRequest = try await commonOptions.data.daemon().tell(AdminAPI.Path.used, request)
+            let daemon = try commonOptions.data.daemon()
+            let status: StatusView = try await daemon.ask(AdminAPI.Path.status)
+            let _: UsedRequest = try await daemon.tell(AdminAPI.Path.used, request)
             Terminal.remark("The node starts again for this, which takes a few seconds, and ends its longer downloads.")
+            try await daemon.waitForStart(after: status)
+            view = try await daemon.ask(AdminAPI.Path.allowance)
         }
-        try commonOptions.show(request) { Terminal.print("\($0.used.printable) count as sent in this period.") }
+        try commonOptions.show(request) { _ in Terminal.print("\(view.spent) count as sent in this period.") }
     }
 
     /// Changes the limits of a node that does not run.

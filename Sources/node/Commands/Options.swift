@@ -16,9 +16,11 @@ struct DataOption: ParsableArguments {
             valueName: "directory"), completion: .directory)
     var data: String?
 
-    /// The absolute path of the data directory.
+    /// The absolute path of the data directory. Root also protects its settings, as the node itself may be unable to.
     func directory() throws -> String {
-        try Settings.dataDirectory(override: data, environment: ProcessInfo.processInfo.environment)
+        let path = try Settings.dataDirectory(override: data, environment: ProcessInfo.processInfo.environment)
+        if geteuid() == 0 { LocalNode.protectSettings(in: path) }
+        return path
     }
 
     /// The `--data` option with the absolute path of the directory; empty if the option was not given. It is added to

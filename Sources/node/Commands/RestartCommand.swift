@@ -15,21 +15,29 @@ struct RestartCommand: AsyncParsableCommand {
 
     @OptionGroup var data: DataOption
 
-    private static let patience = Duration.seconds(30)
-    private static let pollInterval = Duration.milliseconds(50)
-
     func run() async throws {
         let daemon = try data.daemon()
         let before: StatusView = try await daemon.tell(AdminAPI.Path.restart, EmptyRequest())
-        let start = MonotonicClock.now()
-        while MonotonicClock.now() - start < Self.patience {
-            try await Task.sleep(for: Self.pollInterval)
-            // The request fails while neither process answers.
-            let now: StatusView? = try? await daemon.ask(AdminAPI.Path.status)
-            if let now, now.startedAt != before.startedAt { return Terminal.remark("The node has started again.") }
-        }
-        throw CommandError("The restarted node does not answer; its log says why.")
+        try await daemon.waitForStart(after: before)
+        Terminal.remark("The node has started again.")
     }
 
     private struct EmptyRequest: Encodable {}
+}
+
+extension DaemonClient {
+    private static let restartPatience = Duration.seconds(30)
+    private static let restartPollInterval = Duration.milliseconds(50)
+
+    /// Returns when the node that had this status has started again.
+    func waitForStart(after before: StatusView) async throws {
+        let start = MonotonicClock.now()
+        while MonotonicClock.now() - start < Self.restartPatience {
+            try await Task.sleep(for: Self.restartPollInterval)
+            // The request fails while neither process answers.
+            let now: StatusView? = try? await ask(AdminAPI.Path.status)
+            if let now, now.startedAt != before.startedAt { return }
+        }
+        throw CommandError("The restarted node does not answer; its log says why.")
+    }
 }

@@ -79,7 +79,7 @@ struct RestoreCommand: AsyncParsableCommand {
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
         if node.isFigureTooLow {
             Terminal.remark(
-                "That is more than --used, because the node's own records show that it had sent more. If you are sure of your figure, enter it with `\(program) allowance\(try data.option()) --used`."
+                "That is more than --used, because the node's own records show that it had sent more. `\(program) allowance\(try data.option()) --used` takes your provider's figure later too."
             )
         }
         for sentence in remarks + node.gaps { Terminal.remark(sentence) }

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -12,6 +13,7 @@ from harness.lan import must
 from harness.network import Node, until
 from harness.scenes import Tier, named, separate
 from harness.source_scene import write
+from harness.visitors import account
 from tests.networks import TIMEOUT, Scene, alive, setup
 from tests.supporters import download
 
@@ -69,6 +71,39 @@ def nearly_full(scene: Scene) -> None:
         subprocess.run(["umount", "--lazy", files], check=True)
 
 
+def full(scene: Scene) -> None:
+    """The data directory is on a small disk, and the files are on a large one."""
+    if os.geteuid() != 0:
+        raise Skipped("a small disk takes root")
+    [node] = scene.network("anna")
+    owner, old, filler, settings = account(node, "anna", "--owner"), scene.folder / "old", node.data / "filler", node.data / "node.yaml"
+    node.stop()
+    node.data.rename(old)
+    node.data.mkdir()
+    subprocess.run(["mount", "--types", "tmpfs", "--options", "size=100m,mode=700", "tmpfs", node.data], check=True)
+    try:
+        must("cp", "--archive", f"{old}/.", str(node.data))
+        must("mount", "--bind", str(old / "files"), str(node.data / "files"))
+        node.start()
+        until(TIMEOUT, node.is_up, "it runs")
+        filler.write_bytes(bytes(shutil.disk_usage(node.data).free - 5_000_000))
+        until(TIMEOUT, lambda: node.troubles("diskNearlyFull"), "`status` names the disk")
+        scene.expect("the warning is about uploads", ["uploads to the website" in each for each in node.troubles("diskNearlyFull")], [True])
+        until(TIMEOUT, lambda: owner.page("/").find(r'data-room="(\d+)"') == "0", "the page offers no room")
+        scene.expect("an upload of 20 MB", owner.create_upload("a.bin", 20_000_000).status >= 400, True)
+        subprocess.run(["sh", "-c", 'cat /dev/zero >> "$0"', filler], check=False, capture_output=True)
+        said, page = node.command("allowance", "--share", "123MB").stderr, owner.submit("/-/settings", daily="45MB").text
+        told = [said, page, *node.troubles("settings")]
+        scene.expect("the command, the page and `status` name the cause", ["no room left on the disk" in each for each in told], [True] * 3)
+        scene.expect("  the page says that it is saved", "Your changes are saved" in page, False)
+        filler.unlink()
+        until(TIMEOUT, lambda: not node.troubles("settings"), "the problem ends")
+        scene.expect("the limits in node.yaml", sorted(re.findall(r"(?m)^(?:share|daily): \W?(\w+)", settings.read_text())), ["123MB", "45MB"])
+    finally:
+        node.stop()
+        subprocess.run(["umount", "--lazy", node.data], check=True)
+
+
 def written(node: Node) -> int:
     return int(re.findall(r"\nwrite_bytes: (\d+)", Path(f"/proc/{node.process.pid}/io").read_text())[0])
 
@@ -96,4 +131,4 @@ def idle(scene: Scene) -> None:
     scene.expect("the members that answer", [alive(node) for node in nodes], [1, 1, 0])
 
 
-SCENES = [*separate(setup, named(slow, nearly_full)), *separate(setup, named(idle), tier=Tier.LONG)]
+SCENES = [*separate(setup, named(slow, nearly_full, full)), *separate(setup, named(idle), tier=Tier.LONG)]

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from harness import console, shows
+from harness import shows
 from harness.figures import Broken, Figures
 from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, until
 from harness.scenes import ScenePlan, single
@@ -447,12 +447,18 @@ def owners_figure(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("with the true figure: doubted, counted", restored("--from", member.url, "--used", "2GB"), (False, 20))
     figures.expect("  also from an older backup", restored("--used", "2GB", backup), (False, 20))
     figures.expect("with the wrong unit", restored("--from", member.url, "--used", "2MB"), (True, 24))
-    node.succeed("allowance", "--provider-shows", "2GB")
-    until(TIMEOUT, lambda: (console.value_at("status", node.data) or {}).get("used", 0) // 10**8 == 20, "the provider's figure counts")
+    refusals = [node.command("allowance", flag, "2MB") for flag in ("--provider-shows", "--used")]
+    figures.expect("  also later", ([(each.returncode, "is too low" in each.stderr) for each in refusals], counted()), ([(1, True)] * 2, 24))
+    figures.expect("the provider's figure counts when the command ends", node.ask("allowance", "--provider-shows", "2GB")["spent"] // 10**8, 20)
     parts = node.ask("allowance")["outlook"]["parts"]
     figures.expect("  also for the machine", (parts["usedByNode"] + parts["usedByOthers"]) // 10**8, 20)
     counted()
     figures.expect("from an older backup with too low a figure", restored("--used", "1GB", backup)[1], 24)
+    erase(node)
+    restore(node, key, backup)
+    node.succeed("allowance", "--used", "2MB")
+    start(node)
+    figures.expect("  also if that is entered before the node has seen its vault", counted() >= 24, True)
 
 
 def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) -> ScenePlan:

@@ -75,10 +75,10 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
 
     func save(_ change: ListChange) throws { throw AdminError(.conflict, "This node has no lists.") }
 
-    func change(_ values: [String: String]) throws -> [String] {
+    func change(_ values: [String: String]) throws -> LimitChange {
         guard values["daily"] != "much" else { throw AdminError(.unusable, "--daily: “much” is not an amount.") }
         changes.withLock { $0.append(values) }
-        return []
+        return LimitChange()
     }
 
     func catalogue() -> FileCatalogue { overlay.withLock { $0.catalogue } }
