@@ -1,5 +1,6 @@
 import Allowance
 import Primitives
+import Synchronization
 import Testing
 
 @testable import Edge
@@ -22,6 +23,25 @@ import Testing
         reserve.noteOwner(at: 1)
         #expect(admitted(after: 93_000_000) == [true, true, true])
         #expect(admitted(after: 93_900_000) == [true, false, false])
+    }
+
+    @Test func `are kept for the same addresses after a restart`() {
+        let saved = Mutex<[[UInt64]]>([])
+        let reserve = OwnersReserve { addresses in saved.withLock { $0.append(addresses) } }
+        for address in [1, 2, 1] as [UInt64] { reserve.noteOwner(at: address) }
+        #expect(saved.withLock(\.self) == [[1], [1, 2]])
+        let (next, usage) = (OwnersReserve(addresses: [1, 2]), usage(serving: ByteCount(93_900_000)))
+        #expect([1, 2, 3].map { next.admits(.kibibytes(4), to: $0, usage) } == [true, true, false])
+    }
+
+    @Test func `pay for few handshakes of a crowd, and for that of an owner who comes after it`() {
+        let reserve = OwnersReserve(addresses: [1])
+        func isAdmitted(at second: Int, after serving: Int64 = 93_850_000) -> Bool {
+            reserve.admitsTrial(.kibibytes(6), usage(serving: ByteCount(serving)), at: .zero + .seconds(second))
+        }
+        #expect((0..<20).filter { isAdmitted(at: $0) } == [0, 1, 3, 7, 15])
+        #expect(!isAdmitted(at: 40, after: 93_960_000) && isAdmitted(at: 40))
+        #expect(!isAdmitted(at: 41) && isAdmitted(at: 41, after: 93_800_000))
     }
 
     @Test func `are missing under limits that are spent, or that downloads will use up`() {
@@ -55,6 +75,12 @@ import Testing
     @Test func `of one address end at a fiftieth of the share, and come back with time and with a new period`() {
         #expect([answers(to: 1), answers(to: 1), answers(to: 2)] == [66, 0, 66])
         #expect([answers(to: 1, day: 3), answers(to: 1, day: 3, period: 1)] == [7, 66])
+    }
+
+    @Test func `begin anew for an address from which the owner has come`() {
+        #expect([answers(to: 1), answers(to: 2)] == [66, 66])
+        quotas.forget((1, ~1))
+        #expect([answers(to: 1), answers(to: 2)] == [66, 0])
     }
 
     @Test func `documents end at a twentieth of the share, which one address cannot use up, and redirects go on`() {

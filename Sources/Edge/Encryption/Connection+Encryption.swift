@@ -70,7 +70,7 @@ extension Connection {
         guard usage != nil else { return true }
         let (allowance, size) = (services.allowance, ByteCount(cost.of(Self.handshakeSize)))
         let period = allowance.periodNumber
-        guard admitAnswer(size, isRefusal: false, of: allowance.usage), allowance.reserve(size, for: .answers) else {
+        guard admitHandshake(size, of: allowance.usage), allowance.reserve(size, for: .answers) else {
             return false
         }
         allowance.release(size, of: .answers)

@@ -78,6 +78,10 @@ final class AnswerQuotas: Sendable {
         }
     }
 
+    func forget(_ client: Client) {
+        state.withLock { for key in [client.address, client.prefix] { $0.clients.set(.zero, for: key, rank: 0) } }
+    }
+
     /// `body` gets the size as a part of the share, and a function that adds a part of a bucket to it, unless it overflows.
     private func withState(
         _ usage: AllowanceSnapshot, _ size: ByteCount, at now: Instant,
@@ -99,13 +103,24 @@ final class AnswerQuotas: Sendable {
 extension Connection {
     /// Counts a small answer to this client. Returns false if it must not be sent.
     func admitAnswer(_ size: ByteCount, isRefusal: Bool, of usage: AllowanceSnapshot) -> Bool {
-        guard shared.ownersReserve.admits(size, to: current.isUnwanted ? nil : currentReader.address, usage) else {
+        guard services.ownersReserve.admits(size, to: current.isUnwanted ? nil : currentReader.address, usage) else {
             return false
         }
         guard settings.limitsClients, case let client = namedClient, client != nil || isRefusal else { return true }
         return shared.answerQuotas.admit(
             size, current.isUnwanted ? .rejection : isRefusal ? .refusal : .answer, to: client, usage,
             at: services.now())
+    }
+
+    /// Call this when the client has shown an owner's cookie. What its address has taken so far no longer counts.
+    func noteOwner() {
+        services.ownersReserve.noteOwner(at: currentReader.address)
+        if let client = namedClient { shared.answerQuotas.forget(client) }
+    }
+
+    func admitHandshake(_ size: ByteCount, of usage: AllowanceSnapshot) -> Bool {
+        admitAnswer(size, isRefusal: false, of: usage)
+            || services.ownersReserve.admitsTrial(size, usage, at: services.now())
     }
 
     func admitDocument(_ size: ByteCount) -> Bool {

@@ -181,6 +181,7 @@ public struct EdgeServices: Sendable {
     public var linkChecks: (any LinkCheckBackend)?
     public var blocks: (any BlockBackend)?
     public var readers = ReaderLimits(key: .zero)
+    public var ownersReserve = OwnersReserve()
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?
     public var budgets: FileBudgets?

@@ -23,7 +23,6 @@ final class SharedServerState: Sendable {
     let knownReaders = KnownReaders()
     let begunDownloads = BegunDownloads()
     let answerQuotas = AnswerQuotas()
-    let ownersReserve = OwnersReserve()
     let line: SharedLine
     /// For the samples by which members measure the line.
     let sampleBudget = SideBudget(percent: 1)

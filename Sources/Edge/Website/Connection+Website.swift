@@ -77,7 +77,7 @@ extension Connection {
         if exchange.unread > 0 { head.keepsAlive = false }
         if head.contentLength > 0 { _ = settleUsage() }
         let response = try? result.get()
-        if !isLocal, response?.recipient == .owner { shared.ownersReserve.noteOwner(at: currentReader.address) }
+        if !isLocal, response?.recipient == .owner { noteOwner() }
         if isLocal, cannotPay(forPage: response?.body.count ?? 0) || response.map({ traffic(for: $0) == nil }) == true {
             waivePageCost()
         }

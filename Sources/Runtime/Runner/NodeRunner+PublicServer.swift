@@ -86,6 +86,10 @@ extension NodeRunner {
                 }))
         services.operatorDetails = { [live = self.limits] in live.current.operatorDetails }
         services.website = website
+        services.ownersReserve = OwnersReserve(addresses: try database.setting(decoding: .ownersAddresses) ?? []) {
+            [writeQueue] addresses in
+            Task { try? await writeQueue.perform { try $0.set(encoding: addresses, for: .ownersAddresses) } }
+        }
         services.paths = library
         services.downloads = website
         services.budgets = budgets

@@ -1,5 +1,6 @@
 """A new owner: the first sign-in, settings and tokens in the browser, and what a password to the website cannot reach."""
 
+import json
 import os
 import re
 import shlex
@@ -162,6 +163,15 @@ def limits(program: str, folder: Folder, figures: Figures) -> None:
         readers = (status(f"94.{number // 250}.{number % 250}.1", "/") for number in range(2000))
         expect("readers come until they get no answer", (None in readers, status("95.0.0.1", "/")), (True, None))
         expect("  the node is within the limit", node.ask("status")["used"] <= daily, True)
+        problems = {each["key"]: each["sentence"] for each in json.loads(node.succeed("status", "--json"))["problems"]}
+        expect("  `status --json` says so, as `status` does", f"- {problems.get('shareUsedUp')}\n" in node.succeed("status"), True)
+        node.stop()
+        node.start("run")
+        until(TIMEOUT, node.is_up, "it runs again")
+        expect("  after a restart: a reader, the owner's address", (status("95.0.0.2", "/"), status("92.0.0.1", "/-/sign-in")), (None, 200))
+        owner.fields["X-Forwarded-For"] = "92.9.0.1"
+        expect("  the owner's cookie from a new address", owner.page("/-/settings").status, 200)
+        owner.fields["X-Forwarded-For"] = "92.0.0.1"
         expect("  the owner raises it", save(daily="unlimited", rate="unlimited"), (303, 200, 200))
 
 
@@ -315,7 +325,43 @@ def passwords(program: str, folder: Folder, figures: Figures) -> None:
             figures.expect("its owner when root has written it for another user's node", (file.stat().st_uid, file.stat().st_gid), (65534, 65534))
 
 
+def refused_post(program: str, folder: Folder, figures: Figures) -> None:
+    with running(new_node(program, folder, "anna")) as node:
+        node.succeed("source", "add", "dl", str(folder.folder("source")))
+        outcomes = [node.command("post", "--as", name, str(folder.file("a.zip", 999))) for name in ("dl/a.zip", "dl/b/a.zip")]
+        figures.expect("under the name of a source", [(each.returncode, each.stdout, "name of a source" in each.stderr) for each in outcomes], [(1, "", True)] * 2)
+        figures.expect("  the files that are posted", node.ask("list"), [])
+
+
+def foreign_settings(program: str, folder: Folder, figures: Figures) -> None:
+    """The node runs as another user than the one who has written its settings."""
+    if os.geteuid() != 0:
+        raise Skipped("another user's node takes root")
+    node = new_node(program, folder, "anna")
+    file, elsewhere = node.data / "node.yaml", folder.path / "elsewhere.yaml"
+    node.create()
+    folder.path.chmod(0o755)
+    subprocess.run(["chown", "--recursive", "65534:65534", node.data], check=True)
+    elsewhere.write_text(file.read_text() + "notify: https://hook.invalid/secret\n")
+    elsewhere.chmod(0o644)
+    file.unlink()
+    file.symlink_to(elsewhere)
+
+    def state() -> tuple[bool, str, int]:
+        return "All users of this machine can read" in node.succeed("status"), stat.filemode(file.stat().st_mode), file.stat().st_uid
+
+    node.launch(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", program, "run"], None)
+    try:
+        until(TIMEOUT, node.is_up, "it answers")
+        figures.expect("behind a link, which root does not follow: problem, mode, owner", state(), (True, "-rw-r--r--", 0))
+        elsewhere.replace(file)
+        figures.expect("in the data directory, after a command of root", state(), (False, "-rw-r-----", 65534))
+    finally:
+        node.stop()
+
+
 SCENES = [
     single("first_sign_in", first_sign_in), single("forms", forms), single("limits", limits), single("passwords", passwords),
     single("confinement", confinement, "iproute2"), single("silent_name_server", silent_name_server, "iproute2"),
+    single("foreign_settings", foreign_settings), single("refused_post", refused_post),
 ]  # fmt: skip
