@@ -23,9 +23,8 @@ services:
     read_only: true
     tmpfs: [/tmp]
     cap_drop: [ALL]
-    # Only for ports 80 and 443.
+    # Only for ports 80 and 443. The program gains it from its file, so an option that forbids new privileges can close them.
     cap_add: [NET_BIND_SERVICE]
-    security_opt: ["no-new-privileges:true"]
 
 volumes:
   potluck:

@@ -1,5 +1,8 @@
 """`run --create`, the command of the container image. The long test `container` runs the image itself."""
 
+import os
+import re
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -72,4 +75,22 @@ def changed_variables(scene: Scene) -> None:
     scene.expect("members after `leave` and a start with the same invite", alive(ben), 0)
 
 
+def low_ports(scene: Scene) -> None:
+    """Docker up to version 23 gives a user other than root only a bounding set, which setpriv imitates. This needs root."""
+    compose, ben = (ROOT / "deploy/compose.yaml").read_text(), new_node(scene)
+    program = shutil.copy(scene.program, scene.folder / "potluck")
+    output("setcap", re.findall(r"(?m)^setcap (\S+)", (ROOT / "deploy/image").read_text())[0], program)
+    added = re.findall(r"cap_add: \[(\w+)\]", compose)[0].lower()
+    engine = ["setpriv", "--reuid=999", "--regid=999", "--clear-groups", "--inh-caps=-all", f"--bounding-set=-all,+{added}"]
+    engine += ["--no-new-privs"] if "no-new-privileges" in compose else []
+    scene.folder.chmod(0o755)
+    os.chown(ben.data, 999, 999)
+    # The shell's start empties the permitted set, as the engine does.
+    ben.launch([*engine, "sh", "-c", 'exec "$@"', "sh", program, "run", "--create", *ben.settings], None)
+    until(TIMEOUT, lambda: "Ready." in ben.log.read_text(), "the node starts")
+    effective = re.findall(r"CapEff:\s*(\w+)", Path(f"/proc/{ben.process.pid}/status").read_text())[0]
+    scene.expect("the node's capabilities are only that for low ports", int(effective, 16), 1 << 10)
+
+
 SCENES = separate(setup, named(first_start, changed_variables))
+SCENES += separate(setup, named(low_ports), "libcap2-bin") if os.geteuid() == 0 else []
