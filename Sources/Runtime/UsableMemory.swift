@@ -16,7 +16,7 @@ struct UsableMemory: Equatable {
         // Unless the owner knows better, a quarter stays for the kernel and other programs.
         var least = (size: setting == nil ? machine.percent(75) : machine, source: Source.machine)
         if let setting, setting <= least.size { least = (setting, .setting) }
-        if let controlGroup, controlGroup <= least.size { least = (controlGroup, .controlGroup) }
+        if let controlGroup, controlGroup < least.size { least = (controlGroup, .controlGroup) }
         (size, source) = least
     }
 

@@ -16,10 +16,13 @@ public struct ControlGroups {
     /// - Parameter read: returns the text of the file at a path.
     init(read: @escaping (String) -> String?) { self.read = read }
 
-    /// The memory above which the process is killed or throttled. Without a limit, it is nil or more than any machine has.
+    /// The memory above which the process is killed or throttled. Without a limit, it is nil or at least the machine's.
     public var memory: ByteCount? {
         let files = ["memory.max", "memory.high", "memory.limit_in_bytes"]
-        return folders(of: "memory").flatMap { numbers(in: files, of: $0) }.min().map { ByteCount($0) }
+        // A container of LXC cannot see the group that limits it. It finds that limit here, while sysinfo(2) has the host's memory.
+        let shown = read("/proc/meminfo")?.firstMatch(of: #/MemTotal: *([1-9][0-9]{0,11}) kB/#).flatMap { Int($0.1) }
+        let limits = folders(of: "memory").flatMap { numbers(in: files, of: $0) } + (shown.map { [$0 * 1024] } ?? [])
+        return limits.min().map { ByteCount($0) }
     }
 
     /// The quota of processor time, rounded up to whole cores.

@@ -16,6 +16,7 @@ struct UsableMemoryTests {
         #expect(usable(group: 5000) == (750, .machine))
         #expect(usable(setting: 900) == (900, .setting))
         #expect(usable(setting: 5000) == (1000, .machine))
+        #expect(usable(setting: 5000, group: 1000) == (1000, .machine))
         #expect(usable(setting: 300, group: 200) == (200, .controlGroup))
         #expect(usable(setting: 200, group: 300) == (200, .setting))
     }

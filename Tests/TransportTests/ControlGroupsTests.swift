@@ -36,10 +36,20 @@ struct ControlGroupsTests {
         #expect(groups.cores == 3)
     }
 
+    @Test(arguments: [("max", 131_072), ("4096", 4096), ("200000", 131_072)])
+    func `a limit that only meminfo shows counts too`(visible: String, wanted: Int) {
+        let groups = service([
+            "/proc/meminfo": "MemTotal:            128 kB\nMemFree:               2 kB\n",
+            "/groups/memory.max": visible,
+        ])
+        #expect(groups.memory == ByteCount(wanted))
+    }
+
     @Test(arguments: ["max", "-1", "0", "", "a:b:c"])
     func `what is no positive number sets no limit`(text: String) {
         for groups in [
             service(["/groups/memory.max": text, "/groups/cpu.max": "\(text) 100"]), ControlGroups { _ in text },
+            service(["/proc/meminfo": "MemTotal: \(text) kB\n"]),
         ] {
             #expect(groups.memory == nil)
             #expect(groups.cores == nil)
