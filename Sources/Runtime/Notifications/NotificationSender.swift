@@ -55,8 +55,9 @@ struct NotificationSender: NotificationOperations {
                 description:
                     "the webhook answered \(answer.status)\(said.isEmpty || said.hasPrefix("<") ? "" : ": " + said)")
         case .mail(var mail):
-            mail.domain =
-                settings.current.domain ?? settings.current.urlAuthority.flatMap { $0.address == nil ? $0.host : nil }
+            mail.ownHosts =
+                [settings.current.domain, settings.current.urlAuthority?.host].compactMap(\.self)
+                + card.endpoints.map(\.address.description)
             let filled = NotificationTarget.filled(
                 mail, subject: "\(subject): \(sentence.prefix(60))\(sentence.count > 60 ? "…" : "")", text,
                 at: SystemClock.wallTime)

@@ -28,8 +28,8 @@ public struct Mail: Equatable, Sendable {
     public var needsTLS = false
     /// A mail server on this machine rarely has a certificate for its loopback address.
     public var isLocal = false
-    /// For the greeting, if the machine's own name has no domain.
-    public var domain: String?
+    /// The node's names and addresses, for the greeting if the machine's own name has no domain.
+    public var ownHosts: [String] = []
 
     public init(server: String, sender: String, recipient: String) {
         (self.server, self.sender, self.recipient) = (server, sender, recipient)
@@ -45,8 +45,9 @@ public struct Mail: Equatable, Sendable {
             curl_slist_free_all(recipients)
         }
         let encryption = needsTLS ? CURLUSESSL_ALL : isLocal ? CURLUSESSL_NONE : CURLUSESSL_TRY
+        let greeting = PeerProtocol.percentEncoded(Self.greeting(among: [fullHostName] + ownHosts))
         let texts = [
-            (CURLOPT_URL, "\(server)/\(fullHostName)"), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"),
+            (CURLOPT_URL, "\(server)/\(greeting)"), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"),
             (CURLOPT_USERNAME, user),
             (CURLOPT_PASSWORD, password), (CURLOPT_CAINFO, authority),
         ]
@@ -85,7 +86,14 @@ public struct Mail: Equatable, Sendable {
         throw Failure(description: "the mail server has not taken it: \(cause)")
     }
 
-    /// For the greeting, in which strict servers refuse libcurl's name without a domain (RFC 5321, section 2.3.5).
+    /// Strict servers want a full domain name, or else an address in brackets (RFC 5321, sections 4.1.3 and 4.1.4).
+    static func greeting(among hosts: [String]) -> String {
+        let domain = #/(?!localhost\.)([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z][a-z0-9-]*[a-z0-9]/#
+        if let name = hosts.first(where: { $0.lowercased().wholeMatch(of: domain) != nil }) { return name }
+        let address = hosts.compactMap { IPAddress($0) }.first ?? .v4(0x7F00_0001)
+        return if case .v6 = address { "[IPv6:\(address)]" } else { "[\(address)]" }
+    }
+
     private var fullHostName: String {
         var buffer = [CChar](repeating: 0, count: 256)
         gethostname(&buffer, buffer.count - 1)
@@ -96,6 +104,6 @@ public struct Mail: Equatable, Sendable {
             name = found?.pointee.ai_canonname.map { String(cString: $0) } ?? name
             freeaddrinfo(found)
         }
-        return PeerProtocol.percentEncoded(name.contains(".") ? name : domain ?? name)
+        return name
     }
 }
