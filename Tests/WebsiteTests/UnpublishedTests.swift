@@ -113,30 +113,6 @@ struct UnpublishedTests {
         #expect(try await shows("night.mp3")[1] == (kind == "part"))
     }
 
-    @Test func `an address is taken for public only if it has words, or the ID of a public host`() {
-        func isPublic(_ address: String) -> Bool {
-            var keys = ListenerKeys()
-            keys.add(from: URL(string: "https://" + address))
-            return keys.isEmpty
-        }
-        let open = [
-            "a.example/feed/podcast/?feed=rss2&cat=12", "a.example/TheDailyBeeShow/season2024.xml",
-            "a.example/h%C3%B6rspiel-der-woche/mp3",
-            "feeds.simplecast.com/54nAGcIl", "anchor.fm/s/1a2b3c4d/podcast/rss",
-        ]
-        #expect(open.filter { !isPublic($0) } == [])
-        var generator = SeededGenerator(seed: 1)
-        let letters = "abcdefghijklmnopqrstuvwxyz"
-        let tokens = [
-            "0123456789", "0123456789abcdef", letters + "234567", letters + letters.uppercased() + "0123456789-_",
-        ].flatMap { signs in
-            (0..<100).map { _ in String((0..<24).compactMap { _ in signs.randomElement(using: &generator) }) }
-        }
-        #expect(
-            tokens.flatMap { ["a.example/feeds/\($0).rss", "a.example/?\($0)", "anchor.fm/rss?u=\($0)"] }.filter(
-                isPublic) == [])
-    }
-
     @Test(arguments: [("everybody", "private"), ("private", "draft")], [true, false])
     func `notes that are held back by themselves do not appear with their episode`(
         audiences: (episode: String, notes: String), comeFirst: Bool

@@ -14,7 +14,8 @@ struct OldShow {
     private(set) var host: OldHost
     /// Those with a file, the newest first.
     private(set) var episodes: [ForeignEpisode] = []
-    private(set) var isProtected = false
+    /// Whether it has a password, a key that is named so, or a block for directories.
+    private(set) var isSurelyProtected = false
     private(set) var remarks: [String] = []
     /// Why episodes are missing.
     private(set) var problem: String?
@@ -74,7 +75,7 @@ struct OldShow {
         }
         for url in items.compactMap(\.audio) { host.note(loginOf: url) }
         self.host = host
-        isProtected = feed.isBlocked || !host.loginTexts.isEmpty || !feed.logins.isEmpty || !feed.keys.isEmpty
+        isSurelyProtected = feed.isBlocked || !host.loginTexts.isEmpty || !feed.logins.isEmpty || feed.keys.hasNamedKey
         try take(items, at: now)
         let files = [feed.url, feed.cover] + episodes.flatMap { [$0.audio, $0.image] } + seen.map(\.self)
         servers = Set(files.compactMap { $0?.server })
@@ -111,6 +112,8 @@ struct OldShow {
         episodes.sort { $0.date ?? .latest > $1.date ?? .latest }
         listed = seen.count
     }
+
+    var isProtected: Bool { isSurelyProtected || !feed.keys.isEmpty }
 
     func isAtOldHost(_ url: URL) -> Bool { servers.contains(url.server) }
 

@@ -61,6 +61,11 @@ final class ShowImport: Sendable {
             try await setUpChannel(like: show)
             let cautions = try await addEpisodes(of: show) + show.cautions + attachments.withLock(\.cautions)
             state.withLock { $0.cautions = cautions.isEmpty ? nil : cautions }
+            if view.held != nil, !show.isSurelyProtected, show.problem == nil {
+                problem =
+                    "A part of the feed's address may be a listener's key, so the episodes are drafts, and the new feed lacks them. "
+                    + "If the show is for everybody, import it again with --publish."
+            }
         } catch is CancellationError {
             problem = "The import was stopped; start it again to continue."
         } catch let failure as OldHost.Failure {

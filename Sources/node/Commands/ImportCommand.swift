@@ -30,7 +30,7 @@ struct ImportCommand: AsyncParsableCommand {
                 + "episodes, up to a quarter of the allowance that is left.", valueName: "n"))
     var replicas: Int?
 
-    @Flag(help: "Publish a show for everybody although it has a password, or is blocked for directories.")
+    @Flag(help: "Publish a show for everybody although it has a password or a key, or is blocked for directories.")
     var publish = false
 
     @Flag(

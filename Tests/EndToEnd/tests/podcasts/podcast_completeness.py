@@ -128,6 +128,10 @@ def private_shows(scene: PodcastScene) -> None:
     held = run(scene, keyed, "keyed").get("held")
     run(scene, keyed, "keyed", "--publish")
     scene.expect("a key in the address: drafts; once published, the key in the feed", (held, b"k3y4anna" in scene.feed("keyed")), (1, False))
+    show = Show(scene.host, "nachtschwaermer", 1)
+    scene.expect("a word in the address: status, episodes", (run(scene, show.publish(), "word")["status"], len(scene.episodes("word"))), (0, 1))
+    view = run(scene, show.serve("qzvkxjwhpfgtmbdn.xml", Resource(show.feed())), "guessed")
+    scene.expect("what may be a key: status, drafts, advice", (view["status"], view.get("held"), "--publish" in view["problem"]), (1, 1, True))
     show = Show(scene.host, "blocked", 1)
     scene.expect("a blocked show: drafts", run(scene, publish(show, "<itunes:block>Yes</itunes:block>"), "blocked").get("held"), 1)
 
