@@ -131,6 +131,28 @@ import Transport
         #expect(file.mediaType == "image/svg+xml" && file.lifetime == .seconds(600) && file.modified == modified)
     }
 
+    @Test(
+        arguments: [SourceWorld.Kind.website, .bucket],
+        [
+            ("a.zip", "X-Robots-Tag", "noindex", true), ("a.zip", "Content-Language", "de", true),
+            ("17", "Content-Disposition", "attachment; filename=\"a.zip\"", true),
+            ("a.zip", "Content-Disposition", "attachment; filename=a.zip; filename*=UTF-8''%C3%A4.zip", true),
+            ("a.mp3", "Content-Disposition", "attachment", true), ("a.zip", "Content-Disposition", "attachment", false),
+            ("a.zip", "Content-Disposition", "attachment;filename=a.zip", false),
+            ("a.zip", "Content-Disposition", "attachment; filename=\"a.zip\"", false),
+        ])
+    func `keeps a file at its path if other holders would lack one of its fields`(
+        kind: SourceWorld.Kind, file: (name: String, field: String, value: String, isBound: Bool)
+    ) async throws {
+        let world = try SourceWorld(kind)
+        try world.write(sample(9), to: file.name, fields: [file.field: file.value])
+        let first = try await world.find(file.name)
+        _ = try await world.read(file.name)
+        for found in [first, try await world.find(file.name)] {
+            #expect(found.isBound == file.isBound && found.fields[file.field] == (file.isBound ? file.value : nil))
+        }
+    }
+
     @Test(arguments: [nil, Source.Cookies.ignore]) func `shares files with cookies only if the owner says so`(
         cookies: Source.Cookies?
     ) async throws {

@@ -6,7 +6,7 @@ import Transport
 ///
 /// All files of a node have the same origin, so a script in an HTML page or an SVG image would have access to the whole
 /// site. The browser shows only types without scripts, and saves all others as downloads.
-struct ContentHeaders: Sendable {
+public struct ContentHeaders: Equatable, Sendable {
     /// The media type as posted, or `application/octet-stream` if that is not a valid type.
     let mediaType: String
     /// The value of `Content-Disposition` (RFC 6266).
@@ -18,7 +18,7 @@ struct ContentHeaders: Sendable {
     ///     elsewhere, but a node knows only one of them. So the file is sent under the name in the link. If the link's
     ///     name has another extension than the posted name, that extension also decides the media type. A type that can
     ///     contain scripts is never replaced in this way.
-    init(name: String, mediaType: String, asked: [UInt8] = []) {
+    public init(name: String, mediaType: String, asked: [UInt8] = []) {
         var (name, mediaType) = (name, mediaType)
         if !asked.elementsEqual(name.utf8), let link = String(validating: asked, as: UTF8.self), Posting.isName(link) {
             let ending = MediaTypeTable.ending(of: link)
@@ -44,12 +44,24 @@ struct ContentHeaders: Sendable {
 
     var mayHaveScripts: Bool { Self.isPage(mediaType) }
 
-    /// Whether web servers usually compress it.
-    var isText: Bool {
-        let essence = Self.essence(of: mediaType)
-        return essence.hasPrefix("text/")
-            || ["json", "/xml", "+xml", "javascript", "yaml", "mpegurl", "/wasm", "/sql", "/ttf", "/otf"].contains(
-                where: essence.hasSuffix)
+    /// nginx compresses only HTML unless it is told otherwise. So scripts that save other files may offer gzip, and not unpack it.
+    var isCompressible: Bool { Self.essence(of: mediaType) == "text/html" }
+
+    /// Whether an origin's `Content-Disposition` says nothing that `disposition` does not say too.
+    public func implies(disposition other: String) -> Bool {
+        func parts(_ text: String) -> Set<Substring> {
+            Set(text.filter { $0 != "\"" }.replacing(";filename", with: "; filename").split(separator: "; filename"))
+        }
+        return parts(other).isSubset(of: parts(disposition))
+    }
+
+    /// Whether a holder would give a path's file another type or name, since the same bytes are posted with these.
+    static func differAtHolders(_ resource: Resource) -> Bool {
+        let (file, name) = (resource.file, resource.link.name)
+        guard let type = resource.path?.mediaType, type != file.mediaType || !name.elementsEqual(file.name.utf8) else {
+            return false
+        }
+        return Self(of: resource) != Self(name: file.name, mediaType: file.mediaType, asked: name)
     }
 
     /// Types that browsers parse as HTML or XML.

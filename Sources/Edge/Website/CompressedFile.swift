@@ -44,12 +44,12 @@ extension Resource {
     /// Whether some readers get it compressed.
     var mayBeCompressed: Bool {
         version != nil && CompressedFile.lengths.contains(file.length) && home == nil
-            && path?.fields["Content-Encoding"] == nil && ContentHeaders(of: self).isText
+            && path?.fields["Content-Encoding"] == nil && ContentHeaders(of: self).isCompressible
     }
 }
 
 extension Connection {
-    /// Sends a file, or else chooses another holder. A source's text is compressed, as its site would do.
+    /// Sends a file, or else chooses another holder. A source's HTML is compressed, as its site would do.
     func sendToReader(_ request: FileRequest) {
         guard let paths = services.paths, isCompressible(request) else { return send(request, as: nil) }
         ask {

@@ -354,7 +354,7 @@ actor SourcePaths {
             )
             file = PathFile(.unposted(version.routing), modified: version.modified)
             (file.body, file.tag, file.whenPosted) = (version, version.routing.id, version.whenPosted)
-            file.describe(version.reading.file)
+            file.describe(version.reading.file, with: ownFields(of: version.reading.file, at: key))
             file.note = watcher(of: key, version.demand, version.reading.file.length, version)
             if wish.wantsBytes,
                 version.reading.inPlace != nil || version.reading.spool != nil || version.reading.isPrefetched
@@ -375,12 +375,25 @@ actor SourcePaths {
             if posted.record.readAt.day != now.day { changes.records[key] = paths[key]?.posted?.record }
             file = PathFile(.posted(posted.record.file), modified: posted.record.modified)
             file.tag = posted.record.tag ?? posted.record.file
-            file.describe(posted.record.origin)
+            file.describe(posted.record.origin, with: ownFields(of: posted.record.origin, at: key))
             file.note = watcher(of: key, posted.demand, posted.record.length, nil)
         }
         (file.source, file.lastWrite) = (name, paths[key]?.lastWrite)
         file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: isCurrent, at: clock.second)
         return file
+    }
+
+    /// The origin's fields that other holders would not send, since they know only the file's name and type.
+    func ownFields(of file: OriginFile?, at key: String) -> [String: String] {
+        var fields = paths[key]?.presentation.fields ?? [:]
+        fields["Content-Encoding"] = file?.coding
+        if let disposition = fields["Content-Disposition"], let name = Self.segments(of: key).last,
+            ContentHeaders(name: name, mediaType: file?.mediaType ?? MediaType.of(name: name))
+                .implies(disposition: disposition)
+        {
+            fields["Content-Disposition"] = nil
+        }
+        return fields
     }
 
     private func watcher(of key: String, _ demand: Demand, _ length: ByteCount, _ version: SourceVersion?)
@@ -417,18 +430,14 @@ extension Result {
 }
 
 extension PathFile {
-    fileprivate mutating func describe(_ origin: OriginFile?) {
-        mediaType = origin?.mediaType
-        guard let coding = origin?.coding else { return }
-        // Other holders would send the bytes without this field.
-        (fields["Content-Encoding"], isBound) = (coding, true)
+    fileprivate mutating func describe(_ origin: OriginFile?, with ownFields: [String: String]) {
+        (mediaType, fields, isBound) = (origin?.mediaType, ownFields, !ownFields.isEmpty)
     }
 
     /// - Parameter lifetime: the owner's, in seconds.
     fileprivate mutating func present(
         _ presentation: Presentation?, lifetime: Int64?, isCurrent: Bool, at second: Int64
     ) {
-        fields.merge(presentation?.fields ?? [:]) { own, _ in own }
         guard isCurrent else { return }
         self.lifetime = .seconds(lifetime ?? presentation?.lifetime ?? 0)
         if lifetime == nil, let presentation, presentation.lifetime != nil {
