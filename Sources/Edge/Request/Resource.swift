@@ -97,7 +97,7 @@ final class Resource: Sendable {
     /// Whether only this node can answer the request. Another one would take some names for a document about the file.
     var isBoundToPath: Bool {
         guard let path else { return false }
-        return path.body != nil || path.isBound || kind != .bytes
+        return path.body != nil || path.isBound || kind != .bytes || ContentHeaders.differAtHolders(self)
             || PathFile.isBound(String(decoding: link.name, as: UTF8.self))
     }
 

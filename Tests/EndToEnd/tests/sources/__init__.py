@@ -157,7 +157,7 @@ def terabyte(scene: Scene) -> None:
 
 FOLDERS = named(commands, source_folders.serving, source_folders.changes, source_folders.absence, paths)
 URLS = named(source_urls.fetching, source_urls.faults, source_urls.limits, source_urls.freshness)
-CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls, source_texts.compression, source_texts.own_index)
+CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls, source_texts.compression, source_texts.same_fields, source_texts.own_index)
 PACMAN = "nginx", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
 LONG_PARTS = named(source_race.race, source_sites.crowds, source_sites.delay, source_folders.restarts, terabyte)
 SCENES = [single("service", source_service.measure)] if package.is_installed() else [
