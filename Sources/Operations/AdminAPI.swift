@@ -27,8 +27,7 @@ public enum AdminAPI {
         public static let fileSearch = "/v1/file-search"
         /// The list of `files` as `list --json` prints it, without an `Answer` around it.
         public static let printedFiles = "/v1/printed-files"
-        /// The path for posting private files. It is separate, so that an older daemon refuses such a post. That daemon
-        /// would ignore an unknown parameter, and so would post the file for everybody.
+        /// The path for posting private files.
         public static let privatePosts = "/v1/private-posts"
         public static let invites = "/v1/invites"
         public static let revocations = "/v1/revocations"
@@ -51,7 +50,7 @@ public enum AdminAPI {
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"
         public static let takeovers = "/v1/takeovers"
-        /// A takeover with the other side of a fork. It is separate, since an older daemon would ignore a parameter, and do the opposite.
+        /// A takeover with the other side of a fork.
         public static let otherRecords = "/v1/other-records"
         public static let recoveryChecks = "/v1/recovery-checks"
         public static let linkChecks = "/v1/link-checks"

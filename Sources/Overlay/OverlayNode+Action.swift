@@ -17,8 +17,11 @@ extension OverlayNode {
         case call(CallID, PeerRequest, to: NodeID)
         /// Send the answer `withPieceHashes` from the disk.
         case answer(IncomingRequestID, PeerAnswer)
-        /// Ask the member to prove that the URL on its card is its own. The event `.proved` always follows.
+        /// Ask the member to prove that the URL on its card is its own. The event `.proved` or
+        /// `.provedWithoutVersion` always follows.
         case prove(NodeID)
+        /// Send the member a request that only outdated versions do not know. The event `.askedVersion` always follows.
+        case askVersion(NodeID)
         /// Sign the statement with this node's key. The event `.signed` follows.
         case sign(UnsignedStatement)
         /// From now on, use the keys and addresses of this card for datagrams and requests to and from this member.

@@ -64,7 +64,6 @@ extension OverlayNode {
                 actions.append(.route(.nodeGone(id)))
                 catalogue.handle(.memberGone(id), at: now, into: &catalogueActions)
                 forgetProof(of: id, at: now, into: &actions)
-                exchange?.forget(id)
                 lines.forget(id)
                 audits?.schedule.forget(id)
             }
@@ -101,7 +100,7 @@ extension OverlayNode {
 
     mutating func tellCatalogue(of member: Member, at now: Instant) {
         var facts = MemberFacts(member, isUnproven: proofs.isGivenUp(member.id), isSilent: proofs.isSilent(member.id))
-        facts.speed = speed(of: member.id)
+        (facts.speed, facts.isOutdated) = (speed(of: member.id), proofs.isOutdated(member.id))
         catalogue.handle(.member(facts), at: now, into: &catalogueActions)
     }
 

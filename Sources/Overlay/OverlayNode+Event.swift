@@ -63,6 +63,10 @@ extension OverlayNode {
         case connected(NodeID)
         /// The result of the action `.prove`.
         case proved(NodeID, DialBackResult.Outcome)
+        /// The result of the action `.prove` if the member has answered, but has not stated its version of Potluck.
+        case provedWithoutVersion(NodeID)
+        /// The result of the action `.askVersion`; nil if the member has answered.
+        case askedVersion(NodeID, CallFailure?)
         /// The statement that the action `.sign` asked for, now signed.
         case signed(Verified<UnsignedStatement>)
         /// This node was admitted to a network. The values are the node's new card, the members' news, and the

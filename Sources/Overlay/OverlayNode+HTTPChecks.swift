@@ -11,7 +11,7 @@ extension OverlayNode {
         case .fetch(let fetch, _, _, let member): fetched[fetch] = member
         case .audit, .sample: break
         case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .complete,
-            .discard, .proveBlock,
+            .discard, .proveBlock, .askVersion,
             .extend,
             .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only calls, fetches, audits and samples go to members over HTTP")

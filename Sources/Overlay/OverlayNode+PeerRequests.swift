@@ -81,7 +81,8 @@ extension OverlayNode {
         if failure == .refused(status: 403) { exchange?.noteRefusal(at: now) }
         guard !call.isExchange else {
             endDelegation(call, isAccepted: false, at: now)
-            return exchangeFailed(call, failure)
+            _ = exchange?.end(call)
+            return
         }
         guard !call.isIntroduction else { return }
         catalogue.handle(.failed(call, failure), at: now, into: &catalogueActions)
@@ -97,7 +98,7 @@ extension OverlayNode {
         case .audit: _ = endAudit(.inconclusive, at: now)
         case .sample: lines.endSample(SampleTiming(), roundTrip: nil, at: now)
         case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .complete,
-            .discard, .proveBlock,
+            .discard, .proveBlock, .askVersion,
             .extend,
             .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only requests to members wait for a proof")

@@ -28,6 +28,8 @@ extension OverlayNode {
             for action in held {
                 if let call = outdatedCall(action) {
                     catalogue.handle(.renewAnnouncement(call), at: now, into: &catalogueActions)
+                } else if proofs.isOutdated(id), action.offersCopy {
+                    fail(action, at: now)
                 } else {
                     dispatch(action, into: &actions)
                 }
@@ -37,6 +39,18 @@ extension OverlayNode {
         }
         resolveHeld(at: now, into: &actions)
         ask(into: &actions)
+    }
+
+    mutating func provedWithoutVersion(_ id: NodeID, at now: Instant, into actions: inout [Action]) {
+        guard proofs.beginVersionQuestion(to: id) else { return proved(id, .answered, at: now, into: &actions) }
+        actions.append(.askVersion(id))
+    }
+
+    mutating func askedVersion(_ id: NodeID, _ failure: CallFailure?, at now: Instant, into actions: inout [Action]) {
+        guard proofs.endVersionQuestion(to: id, failure) else {
+            return provedWithoutVersion(id, at: now, into: &actions)
+        }
+        proved(id, .answered, at: now, into: &actions)
     }
 
     /// Tells the router and the catalogue that the state of the member's URL may have changed.
@@ -117,6 +131,9 @@ extension OverlayNode {
     /// When the member's URL stopped answering; nil if it answers or was not asked.
     public func urlSilence(of id: NodeID) -> UnansweredURL? { proofs.silence(of: id) }
 
+    /// Whether the member is known to run a version of Potluck that is too old for this network.
+    public func isOutdated(_ id: NodeID) -> Bool { proofs.isOutdated(id) }
+
     func publishRoute(_ member: Member, into actions: inout [Action]) {
         actions.append(.route(.node(routingNode(member))))
     }
@@ -126,10 +143,20 @@ extension OverlayNode {
         return RoutingNode(
             member, line: knownLine(of: member.id), isProven: isProven, isUnreached: proofs.isGivenUp(member.id),
             isPassedOver: membership.isPassedOver(member.id), isSilent: proofs.isSilent(member.id),
-            trustedUntil: proofs.trustedUntil(member.id))
+            isOutdated: proofs.isOutdated(member.id), trustedUntil: proofs.trustedUntil(member.id))
     }
 
     mutating func ask(into actions: inout [Action]) {
         for id in proofs.takeAsked() { actions.append(.prove(id)) }
+    }
+}
+
+extension OverlayNode.Action {
+    fileprivate var offersCopy: Bool {
+        guard case .call(_, .catalogue(let request), _) = self else { return false }
+        return switch request {
+        case .offer, .firstCopy: true
+        case .announce, .lookUp, .manifest, .pieces, .confirm, .demand, .compare: false
+        }
     }
 }

@@ -31,7 +31,7 @@ extension OverlayNode {
         guard let exchange, exchange.origin != .comparison else { return }
         let binding = statements.filter { membership.rules.isBinding($0) }.prefix(RulesRequest.statementLimit)
         for neighbour in membership.neighbours where !binding.isEmpty && exchange.origin != .neighbour(neighbour) {
-            guard let member = membership[neighbour], exchange.mayKnow(member) else { continue }
+            guard membership[neighbour]?.isRunning == true else { continue }
             request(.exchange(Array(binding)), from: neighbour, at: now, into: &actions)
         }
         tellRevoked(statements, at: now, into: &actions)
@@ -61,13 +61,6 @@ extension OverlayNode {
             exchange?.origin = .comparison
             membership.handle(.rules(answer.parts { _ in statements }), at: now, into: &membershipActions)
         }
-    }
-
-    mutating func exchangeFailed(_ call: CallID, _ failure: CallFailure) {
-        guard let id = exchange?.end(call), failure == .olderNode, let member = membership[id] else {
-            return
-        }
-        exchange?.noteOlder(member)
     }
 
     // MARK: Questions

@@ -138,7 +138,7 @@ extension OverlayNode {
     private func holders(of route: FileRoute, that isIncluded: (RoutingNode) -> Bool) -> [NodeID] {
         route.holders.filter(\.isComplete).map(\.id).filter { id in
             routingNode(id).map {
-                isIncluded($0)
+                isIncluded($0) && !$0.isOutdated
                     && ($0.remaining >= route.posting.length || id == route.posting.publisher && $0.remaining > .zero)
             } ?? false
         }

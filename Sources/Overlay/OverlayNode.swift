@@ -57,7 +57,7 @@ public struct OverlayNode: Sendable {
     /// - Parameters:
     ///   - limits: the limits that the ledger was created with.
     ///   - exchange: a source of random numbers for exchanging the statements about the network with other members, and
-    ///     for audits. If it is nil, this node does neither, like nodes of older versions.
+    ///     for audits. If it is nil, this node does neither.
     public init(
         membership: MembershipProtocol, catalogue: FileCatalogue, ledger: Ledger, limits: AllowanceLimits,
         demand: OwnDemand = OwnDemand(), debts: Debts = Debts(), speeds: StoredSpeeds = StoredSpeeds(),
@@ -193,6 +193,10 @@ public struct OverlayNode: Sendable {
             proofs.noteConnection(to: id)
         case .proved(let id, let outcome):
             proved(id, outcome, at: now, into: &actions)
+        case .provedWithoutVersion(let id):
+            provedWithoutVersion(id, at: now, into: &actions)
+        case .askedVersion(let id, let failure):
+            askedVersion(id, failure, at: now, into: &actions)
         case .signed(let draft):
             switch draft.value {
             case .news(let news):

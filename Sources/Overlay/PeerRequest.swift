@@ -15,12 +15,11 @@ public enum PeerRequest: Hashable, Sendable {
     /// Asks a node to contact the asker at every address on this card. The answer contains the results, and a newer
     /// card of the asker if the node knows one.
     case callBack(ContactCard)
-    /// Compares the statements about the network. Nodes of older versions refuse this request.
+    /// Compares the statements about the network.
     case rules(RulesRequest)
-    /// Asks a member to audit a holder. The answer only confirms the receipt. Nodes of older versions refuse this
-    /// request.
+    /// Asks a member to audit a holder. The answer only confirms the receipt.
     case audit(AuditRequest)
-    /// Several requests about copies, which are answered in the same order. Nodes of older versions refuse this request.
+    /// Several requests about copies, which are answered in the same order.
     case batch([CatalogueRequest])
 
     /// The most requests in a batch.

@@ -2,9 +2,6 @@ import Membership
 import Primitives
 
 /// Decides when this node compares its statements about the network with another member's, and chooses the member.
-///
-/// Nodes of older versions refuse such requests. Such a node is asked again only after it has signed a newer card,
-/// which it does at each start.
 struct StatementExchange: Sendable {
     /// The usual time between two comparisons. Each is shortened or lengthened at random by up to a half.
     static let interval = Duration.seconds(3_600)
@@ -45,8 +42,6 @@ struct StatementExchange: Sendable {
     private var lastNumber: UInt64 = 0
     /// The member to which each pending call goes.
     private var calls: [CallID: NodeID] = [:]
-    /// Members that do not support these requests, with the versions of their cards.
-    private var older: [NodeID: UInt64] = [:]
     private var generator: SeededGenerator
 
     init(generator: SeededGenerator) { self.generator = generator }
@@ -88,13 +83,13 @@ struct StatementExchange: Sendable {
 
     // MARK: With which member
 
-    /// A random member for which `mayKnow` is true. Members with a proven URL are preferred, because proving a URL
+    /// A random member that is running. Members with a proven URL are preferred, because proving a URL
     /// costs more than the comparison itself.
     mutating func choose(from members: some RandomAccessCollection<Member>, isProven: (NodeID) -> Bool) -> NodeID? {
         var (other, small): (NodeID?, NodeID?)
         for _ in 0..<Self.sampleSize {
             guard let member = members.randomElement(using: &generator) else { return nil }
-            guard mayKnow(member) else { continue }
+            guard member.isRunning else { continue }
             guard Int64.random(in: 0..<Self.fullShare.bytes, using: &generator) < member.card.value.monthlyShare.bytes
             else {
                 small = small ?? member.id
@@ -104,12 +99,6 @@ struct StatementExchange: Sendable {
             other = other ?? member.id
         }
         return other ?? small
-    }
-
-    /// Whether the member answers, and is not known to run an older version of Potluck.
-    func mayKnow(_ member: Member) -> Bool {
-        member.condition == .alive && !member.hasStopped
-            && older[member.id].map { $0 < member.card.value.version } ?? true
     }
 
     // MARK: Calls
@@ -123,16 +112,14 @@ struct StatementExchange: Sendable {
 
     /// Returns the member to which the call went.
     mutating func end(_ call: CallID) -> NodeID? { calls.removeValue(forKey: call) }
+}
 
-    /// Notes that the member does not support these requests.
-    mutating func noteOlder(_ member: Member) { older[member.id] = member.card.value.version }
-
-    mutating func forget(_ member: NodeID) { older[member] = nil }
+extension Member {
+    var isRunning: Bool { condition == .alive && !hasStopped }
 }
 
 extension CallID {
-    /// Distinguishes audits and exchanges of statements from the catalogue's calls. Nodes of older versions refuse
-    /// audits and exchanges.
+    /// Distinguishes audits and exchanges of statements from the catalogue's calls.
     private static let exchangeMark: UInt64 = 1 << 62
 
     static func exchange(_ number: UInt64) -> CallID { CallID(exchangeMark | number) }

@@ -10,7 +10,7 @@ extension RoutingNode {
     /// A member, as routing sees it.
     init(
         _ member: Member, line: KnownLine, isProven: Bool, isUnreached: Bool, isPassedOver: Bool, isSilent: Bool,
-        trustedUntil: Instant?
+        isOutdated: Bool, trustedUntil: Instant?
     ) {
         let card = member.card.value
         let status = member.status?.value
@@ -23,7 +23,8 @@ extension RoutingNode {
             remaining: hasStopped ? ceiling : status?.remaining.byteCount ?? ceiling, share: ceiling,
             load: status?.load ?? 0, line: line, isAlive: member.condition == .alive,
             isSuspected: member.condition == .suspect, isPassedOver: isPassedOver || hasStopped,
-            isProven: isProven, isUnreached: isUnreached, isSilent: isSilent, trustedUntil: trustedUntil,
+            isProven: isProven, isUnreached: isUnreached, isSilent: isSilent, isOutdated: isOutdated,
+            trustedUntil: trustedUntil,
             families: card.endpoints.reduce(into: []) { $0.formUnion(AddressFamilies($1.address)) },
             statusVersion: status?.version ?? 0)
     }

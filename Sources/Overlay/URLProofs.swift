@@ -9,7 +9,8 @@ import Primitives
 /// no clients to the URL until the member has proven it. Meanwhile this node only asks for a proof, and waits longer
 /// after each failure. A card with another URL needs a new proof.
 ///
-/// A proven URL may stop answering later, while the member's datagrams still arrive: see `check`.
+/// A proven URL may stop answering later, while the member's datagrams still arrive: see `check`. A proof also
+/// shows whether the member is outdated: see `isOutdated`.
 struct URLProofs: Sendable {
     /// The most requests for a proof ("questions") under way at once; further ones wait. The wait is rarely long,
     /// because a question usually takes one or two round trips. The limit is a guess.
@@ -70,6 +71,8 @@ struct URLProofs: Sendable {
         /// Whether the server has accepted the connection for the last question.
         var isConnected = false
         var isQueued = false
+        /// The version of the member's card when it was last asked for the version of its software.
+        var questionedCard: UInt64?
         var notBefore = Instant(nanoseconds: .min)
         /// Whether the URL was needed since it was last proven.
         var isWanted = true
@@ -151,6 +154,8 @@ struct URLProofs: Sendable {
 
     /// Members whose URLs have mattered here: at most one entry for each member.
     var entries: [NodeID: Entry] = [:]
+    /// What is known of the members that state no version, and for which card. It outlasts their entries.
+    var findings: [NodeID: (card: UInt64, isOutdated: Bool)] = [:]
     /// Holders that were absent, or had no allowance, when their URLs began to matter.
     private var expected: Set<NodeID> = []
     private var queue: [NodeID] = []
@@ -214,9 +219,15 @@ struct URLProofs: Sendable {
 
     /// Called when the member has a newer card.
     mutating func changed(_ card: ContactCard, at now: Instant) {
+        let wasOutdated = isOutdated(card.nodeID)
+        if let finding = findings[card.nodeID], finding.card < card.version {
+            findings[card.nodeID] = nil
+            if wasOutdated { expect(card.nodeID) }
+        }
         guard var entry = entries[card.nodeID], entry.version < card.version else { return }
         entry.version = card.version
-        if entry.url != card.url {
+        // An outdated member may have been updated. It gets no readers until a new proof has shown that.
+        if entry.url != card.url || wasOutdated {
             entry.url = card.url
             entry.proven = nil
             entry.heard = nil
@@ -254,6 +265,7 @@ struct URLProofs: Sendable {
 
     /// Forgets the member, and returns the actions that waited for it.
     mutating func forget(_ id: NodeID, at now: Instant) -> [OverlayNode.Action] {
+        findings[id] = nil
         guard let entry = entries.removeValue(forKey: id) else { return [] }
         if entry.isUnderWay { underWay -= 1 }
         pending.removeAll { $0.id == id }

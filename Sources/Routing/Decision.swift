@@ -115,6 +115,8 @@ public struct Exclusion: Equatable, Sendable {
         case passedOver
         /// The holder's datagrams arrive, but it does not answer at its URL. It is asked again until it does.
         case silent
+        /// The holder's version of Potluck is too old for this network.
+        case outdated
         case notPermitted
         /// The holder does not have all the requested bytes yet.
         case incomplete
@@ -139,7 +141,7 @@ public struct Exclusion: Equatable, Sendable {
             case .cannotAfford: .exhausted
             case .redirectedEnough: .redirectedEnough
             case .withoutHTTPS: .withoutHTTPS
-            case .notMember, .dead, .suspected, .notPermitted, .unreached, .alreadyTried: nil
+            case .notMember, .dead, .suspected, .outdated, .notPermitted, .unreached, .alreadyTried: nil
             }
         }
     }

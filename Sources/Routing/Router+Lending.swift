@@ -71,14 +71,6 @@ extension Router {
         borrowed[lender] = min(borrowed[lender, default: .zero] + size, .max / 2)
     }
 
-    /// A crowd that takes the end of what this node lends may have emptied other holders too. Their statuses take up to ten minutes
-    /// to show that.
-    mutating func noteLoan(for query: RoutingQuery, of file: RoutingFile, at now: Instant) {
-        guard file.publisher != own, (query.ownRemaining - withheld(from: file)) / 4 < Self.size(of: query, in: file)
-        else { return }
-        drainedUntil = now + .seconds(600)
-    }
-
     func branch(of member: NodeID) -> NodeID? {
         (invitations ?? InviteTree(founder: own)).branch(of: member, seenFrom: own)
     }

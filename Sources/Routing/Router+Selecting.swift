@@ -24,15 +24,11 @@ extension Router {
         let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
         if callsWitness { selection.prefer { $0.id == own } }
         if file.publisher == own, withheld.kept > .zero, canServeHere {
-            // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
-            // Nodes that report their lines do, so they need only a margin for packet headers.
-            selection.prefer { [size = selection.size, own, isDrained = now < drainedUntil] in
-                if $0.id == own { return true }
+            // A holder that is nearly exhausted may send the reader back. The sixteenth is for packet headers.
+            selection.prefer { [size = selection.size, own] in
                 let id = $0.id
-                if query.mirrors.contains(where: { $0.id == id }) { return true }
-                let sendsBack = $0.line.reportedAt > .zero
-                let least = min($0.share / 20, .megabytes(sendsBack ? 16 : 32))
-                return $0.remaining >= max(size + (sendsBack ? size / 16 : size), least) && (sendsBack || !isDrained)
+                return id == own || query.mirrors.contains { $0.id == id }
+                    || $0.remaining >= max(size + size / 16, min($0.share / 20, .megabytes(16)))
             }
         }
         if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
@@ -145,6 +141,7 @@ extension Router {
         remaining: ByteCount
     ) -> Exclusion.Reason? {
         if !entry.node.isAlive { return entry.node.isSuspected ? .suspected : .dead }
+        if entry.node.isOutdated { return .outdated }
         if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
         if query.tried.contains(holder.id.short) || query.sender == .init(holder.id.short, canServe: false) {
             return .alreadyTried

@@ -33,8 +33,6 @@ public struct Router: Sendable {
     public var hasSources = false
     /// See `takeBorrowed`.
     var borrowed: [NodeID: ByteCount] = [:]
-    /// See `noteLoan`.
-    var drainedUntil = Instant.zero
     /// See `takeLineDemand`.
     var recentDecisions = RecentDecisions()
     var readerNews: [ReaderNews] = []
@@ -185,7 +183,6 @@ public struct Router: Sendable {
         } else if !query.isOnlyForRedirect, !route.callsWitness {
             // This node never sees the readers whom another one sends to other holders, and assumes that each gets as many.
             for rival in route.rivals { noteBorrowed(Self.size(of: query, in: file), from: rival) }
-            noteLoan(for: query, of: file, at: now)
             countDownload(query, of: file, from: holder, route, at: now)
         }
         return route

@@ -50,6 +50,8 @@ public struct RoutingNode: Equatable, Sendable {
     public let isUnreached: Bool
     /// The node's datagrams arrive, but it does not answer at `url`. Until it does, clients are sent to other nodes.
     public let isSilent: Bool
+    /// The node's version of Potluck is too old for this network, so no clients are sent there.
+    public let isOutdated: Bool
     /// Until this time, clients are sent to `url` without another check, because the node answered there recently. Nil
     /// for the router's own node, which needs no check. Also nil if `url` is unproven or does not answer, since no
     /// clients are sent there.
@@ -63,7 +65,8 @@ public struct RoutingNode: Equatable, Sendable {
         share: ByteCount,
         load: UInt8, line: KnownLine = .unknown, isAlive: Bool, isSuspected: Bool = false,
         isPassedOver: Bool = false, isProven: Bool = true, isUnreached: Bool = false,
-        isSilent: Bool = false, trustedUntil: Instant? = nil, families: AddressFamilies, statusVersion: UInt64
+        isSilent: Bool = false, isOutdated: Bool = false, trustedUntil: Instant? = nil,
+        families: AddressFamilies, statusVersion: UInt64
     ) {
         self.id = id
         self.url = url
@@ -79,6 +82,7 @@ public struct RoutingNode: Equatable, Sendable {
         self.isProven = isProven
         self.isUnreached = isUnreached
         self.isSilent = isSilent
+        self.isOutdated = isOutdated
         self.trustedUntil = trustedUntil
         self.families = families
         self.statusVersion = statusVersion

@@ -57,7 +57,7 @@ public struct RoutingQuery: Equatable, Sendable {
     public var mirrors: [RoutingMirror] = []
 
     public struct Sender: Equatable, Sendable {
-        /// Nil for small responses, and for large ones that an older node could not have sent itself.
+        /// Nil if the redirect does not name it, as for small responses.
         let node: ShortID?
         /// False if it has said that it cannot serve this client. Its status does not show that.
         let canServe: Bool

@@ -30,6 +30,14 @@ extension VirtualNetwork {
         nodes[run.node].process?.publicServer.proofs[id] = member
     }
 
+    mutating func askVersion(of member: NodeID, from run: Run) {
+        let index = index(of: member)
+        let failure: CallFailure? =
+            !nodes[index].isUp ? .unreachable : nodes[index].release == .outdated ? .olderNode : nil
+        let roundTrip = delay(from: run.node, to: index) + delay(from: index, to: run.node)
+        schedule(.event(.askedVersion(member, failure), run), after: roundTrip)
+    }
+
     /// Returns false if the node has no allowance left for requests.
     private mutating func ask(_ request: PeerRequest, _ id: CallID, from run: Run, to index: Int) -> Bool {
         let size = ByteCount(request.wireCount + MessageOverhead.callHead)
@@ -63,9 +71,6 @@ extension VirtualNetwork {
         }
         measures.traffic.received(Int(size.bytes), .http, by: index)
         guard let request = read(request, by: caller.node) else {
-            return schedule(.callFailed(call, .olderNode, caller), after: back)
-        }
-        if request.isUnknownToOlderNodes, !nodes[index].exchangesStatements {
             return schedule(.callFailed(call, .olderNode, caller), after: back)
         }
         let asker = nodes[caller.node].id
@@ -136,7 +141,8 @@ extension VirtualNetwork {
         guard canVerify(answer, at: caller.node) else { return fail(call, .malformed, of: caller) }
         if let member = nodes[caller.node].process?.publicServer.proofs.removeValue(forKey: call) {
             _ = nodes[caller.node].process?.proven.insert(index(of: member))
-            deliver(.proved(member, .answered), to: caller)
+            let statesVersion = nodes[index(of: member)].release == .current
+            deliver(statesVersion ? .proved(member, .answered) : .provedWithoutVersion(member), to: caller)
         } else {
             deliver(.answered(call, Verified(checked: answer)), to: caller)
         }
@@ -189,13 +195,6 @@ extension PeerRequest {
         case .lookUp: .unknown
         case .announce, .demand: .noted
         case .offer, .firstCopy, .manifest, .pieces, .confirm, .compare: nil
-        }
-    }
-
-    fileprivate var isUnknownToOlderNodes: Bool {
-        switch self {
-        case .rules, .audit, .catalogue(.compare): true
-        case .introduce, .catalogue, .prove, .callBack, .batch: false
         }
     }
 }

@@ -30,6 +30,7 @@ extension VirtualNetwork {
         case .answer(let request, let answer):
             self.answer(request, answer.withPieceHashes { manifest(of: $0, at: run.node)?.pieces }, from: run)
         case .prove(let member): prove(member, from: run)
+        case .askVersion(let member): askVersion(of: member, from: run)
         case .sign(let draft): schedule(.event(.signed(lie(draft, at: run.node).signed), run))
         case .prepare(let manifest): prepare(manifest, at: run)
         case .reopen(let file): if let manifest = manifest(of: file, at: run.node) { prepare(manifest, at: run) }

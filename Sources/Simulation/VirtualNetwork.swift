@@ -95,7 +95,6 @@ struct VirtualNetwork {
         nodes.append(
             VirtualNode(
                 id: id, machine: machine, access: access, card: Verified(checked: card.signed), chance: chance))
-        nodes[index].exchangesStatements = conditions.exchangesStatements
         return index
     }
 
@@ -174,7 +173,7 @@ struct VirtualNetwork {
                 generator: nodes[index].chance.split(), limits: conditions.catalogueLimits),
             ledger: Ledger(limits: limits, period: stored ?? period(of: index), restored: restored.ledger),
             limits: limits, demand: restored.ownDemand, debts: restored.debts, speeds: restored.speeds,
-            exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)
+            exchange: conditions.exchangesStatements ? nodes[index].chance.split() : nil)
     }
 
     /// Runs the simulation for this duration, or until `isDone` returns true. `isDone` is called about every tenth of a

@@ -17,8 +17,7 @@ struct VirtualNetworkSettings {
     var period = Duration.seconds(86_400)
     /// How often a node reads its clock and its free disk space.
     var tick = Self.usualTick
-    /// Whether nodes exchange their bans and charters, and audit each other. A change affects only nodes that are
-    /// created later.
+    /// Whether nodes exchange their bans and charters, and audit each other.
     var exchangesStatements = false
     var catalogueLimits = FileCatalogue.Limits()
 

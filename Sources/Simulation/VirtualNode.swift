@@ -15,6 +15,8 @@ struct Run: Hashable {
 ///
 /// `VirtualNode` is a class, so that it is never copied: it is large, and the simulation reads it at every event.
 final class VirtualNode {
+    enum Release { case current, previous, outdated }
+
     /// The state that exists only while the node runs.
     final class Process {
         var overlay: OverlayNode
@@ -58,9 +60,8 @@ final class VirtualNode {
     /// How far the node's wall clock is ahead of the simulated time.
     var clockError: Duration
     var honesty: Topology.Honesty
-    /// Whether the node audits other nodes, and compares its bans and charters with theirs. Nodes that run older
-    /// versions of Potluck do neither.
-    var exchangesStatements = false
+    /// It decides only how the node answers for its version.
+    var release = Release.current
     /// Whether the node pretends to accept announcements, and answers every look-up with `unknown`.
     var hidesFiles = false
     var troubles = MachineFaults()

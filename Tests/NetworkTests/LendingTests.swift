@@ -13,21 +13,9 @@ extension NetworkTests {
         private static let length = ByteCount.megabytes(2)
 
         @Test func `one member's crowd gets what the others lend, and leaves them their own readers`() async throws {
-            try await crowd(atPublisherWith: Program.path)
-        }
-
-        @Test(ReleasedProgram.second.isAvailable)
-        func `so does the crowd of a member that runs the second release`() async throws {
-            let directory = try TemporaryDirectory("release")
-            defer { directory.remove() }
-            try await crowd(atPublisherWith: try await ReleasedProgram.second.unpack(into: directory))
-        }
-
-        private func crowd(atPublisherWith program: String) async throws {
-            var plans = ["anna", "ben", "cleo", "studio"].map {
+            let plans = ["anna", "ben", "cleo", "studio"].map {
                 NodePlan(name: $0, country: "DE", allowance: "100MB/month")
             }
-            plans[3].program = program
             try await TestNetwork.with(plans) { network in
                 let (quiet, studio) = (Array(network.nodes.prefix(3)), network.nodes[3])
                 var posts: [(file: URL, link: String)] = []
@@ -59,7 +47,6 @@ extension NetworkTests {
                     for _ in 0..<20 { served += try await read(post.file, at: post.link, times: 1) }
                     #expect(served == 20)
                 }
-                guard program == Program.path else { return }
                 try await eventually("the publisher is told", within: .seconds(60), every: .seconds(1)) {
                     _ = try await read(film, at: link, times: 1)
                     return try await studio.status().trouble("readersRefused")?.contains("film.bin") == true

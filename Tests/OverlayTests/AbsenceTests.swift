@@ -133,10 +133,9 @@ import Testing
         #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
     }
 
-    @Test(arguments: [false, true], [30, 1000])
-    func `a tracker learns what has changed while it was away`(isOlder: Bool, seconds: Int) {
+    @Test(arguments: [30, 1000])
+    func `a tracker learns what has changed while it was away`(seconds: Int) {
         var network = network(seed: 3)
-        network.nodes[1].exchangesStatements = !isOlder
         var files = post(30, copies: 2, in: &network)
         network.crash(1)
         network.run(for: .seconds(seconds))

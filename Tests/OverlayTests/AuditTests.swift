@@ -14,19 +14,16 @@ import Testing
         let holder: Int
         var others: [Int] { network.nodes.indices.filter { $0 != holder } }
 
-        init(count: Int = 12, seed: UInt64 = 1, areOthersOlder: Bool = false, isRestricted: Bool = false) throws {
+        init(count: Int = 12, seed: UInt64 = 1, isRestricted: Bool = false) throws {
             var conditions = VirtualNetworkSettings()
             (conditions.pulse, conditions.tick) = (.seconds(120), VirtualNetworkSettings.slowestTick)
-            conditions.period = .month
+            (conditions.period, conditions.exchangesStatements) = (.month, true)
             network = VirtualNetwork(seed: seed, conditions: conditions)
-            for index in 0..<count {
-                network.create(share: .gigabytes(8))
-                network.nodes[index].exchangesStatements = index == 0 || !areOthersOlder
-            }
+            for _ in 0..<count { network.create(share: .gigabytes(8)) }
             network.introduceAll()
             for index in 0..<count { network.start(index) }
             network.run(for: .seconds(480))
-            let friends = PermittedHolders.named(network.nodes[1...2].map(\.id).sorted())
+            let friends = PermittedHolders.named(network.nodes.dropFirst().prefix(2).map(\.id).sorted())
             file = network.post(.mebibytes(1), on: 0, audience: isRestricted ? friends : .network)
             network.run(for: .seconds(30))
             holder = try #require(network.holders(of: file).last { $0 > 0 })
@@ -75,11 +72,9 @@ import Testing
     @Test func `a small member is seldom asked for audits and comparisons`() {
         var conditions = VirtualNetworkSettings()
         (conditions.pulse, conditions.tick, conditions.period) = (nil, VirtualNetworkSettings.slowestTick, .month)
+        conditions.exchangesStatements = true
         var network = VirtualNetwork(seed: 1, conditions: conditions)
-        for index in 0..<6 {
-            network.create(share: index == 5 ? .megabytes(100) : .gigabytes(8))
-            network.nodes[index].exchangesStatements = true
-        }
+        for index in 0..<6 { network.create(share: index == 5 ? .megabytes(100) : .gigabytes(8)) }
         network.introduceAll()
         for index in 0..<6 { network.start(index) }
         network.run(for: .seconds(600))
@@ -88,8 +83,8 @@ import Testing
         #expect(network.canAnswerRequests(network.currentRun(of: 5)))
     }
 
-    @Test func `a node audits holders itself if the other members are older`() throws {
-        var scene = try Scene(count: 5, areOthersOlder: true)
+    @Test func `a node audits a holder itself if no third member can`() throws {
+        var scene = try Scene(count: 2)
         scene.lie()
         scene.network.run(for: .seconds(300))
         #expect(scene.excluding == [0])

@@ -9,13 +9,10 @@ import Testing
 
 /// Bans by the founder, node 0.
 @Suite struct BanTests {
-    /// A network in which the nodes exchange the statements about it, except those of an older version.
-    private static func network(_ count: Int, seed: UInt64, older: Range<Int> = 0..<0) -> VirtualNetwork {
+    private static func network(_ count: Int, seed: UInt64) -> VirtualNetwork {
         var network = VirtualNetwork(seed: seed)
-        for index in 0..<count {
-            network.create(share: .gigabytes(1))
-            network.nodes[index].exchangesStatements = !older.contains(index)
-        }
+        network.conditions.exchangesStatements = true
+        for _ in 0..<count { network.create(share: .gigabytes(1)) }
         network.introduceAll()
         for index in 0..<count { network.start(index) }
         network.run(for: .seconds(5))
@@ -76,39 +73,11 @@ import Testing
         }
     }
 
-    @Test func `nodes of an older version do not follow a ban, and lose nothing, until they are updated`() throws {
-        for seed in 1...4 as ClosedRange<UInt64> {
-            var network = Self.network(8, seed: seed, older: 4..<8)
-            let files = [1, 5].map { network.post(.mebibytes(1), on: $0) }
-            network.run(for: .seconds(30))
-            try Self.ban(3, in: &network)
-            #expect(network.run(for: .seconds(60)) { $0.excludes(3, at: [0, 1, 2]) }, "seed \(seed)")
-            network.run(for: .seconds(120))
-            for index in 4..<8 {
-                let membership = try #require(network.nodes[index].process?.overlay.membership)
-                #expect(membership.members.allSatisfy { $0.condition == .alive }, "seed \(seed), node \(index)")
-            }
-            for file in files {
-                let outcomes = network.askEverywhere(for: file)
-                #expect(outcomes.allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
-            }
-            for index in 4..<8 {
-                network.crash(index)
-                network.nodes[index].exchangesStatements = true
-                network.start(index)
-            }
-            #expect(
-                network.run(for: .seconds(300)) { $0.excludes(3, at: [0, 1, 2, 4, 5, 6, 7]) }, "seed \(seed)")
-            #expect(network.violations.isEmpty, "seed \(seed): \(network.violations)")
-        }
-    }
-
     @Test func `a newcomer learns of the bans that were signed before it joined`() throws {
         var network = Self.network(5, seed: 1)
         try Self.ban(3, in: &network)
         network.run(for: .seconds(30))
         let newcomer = network.create(share: .gigabytes(1))
-        network.nodes[newcomer].exchangesStatements = true
         network.nodes[newcomer].inviter = 1
         network.start(newcomer)
         #expect(network.run(for: .seconds(60)) { $0.excludes(3, at: [newcomer]) })

@@ -59,16 +59,6 @@ struct LineGaugeTests {
         #expect(gauge.speed == .measured(.megabits(megabits)))
     }
 
-    @Test(arguments: [(20, true), (5, false), (28, false)] as [(Int64, Bool)])
-    func `a limit that both a copy and a reader reach is the line's`(reader: Int64, isMeasured: Bool) {
-        var gauge = LineGauge()
-        let load = LineLoad(downloads: 1, backlog: .megabytes(1))
-        gauge.read(LineReading(rate: .megabits(20), load: load, ownLoad: load, hasCopies: true), at: .zero)
-        gauge.read(.idle, at: .zero + .seconds(1))
-        gauge.read(LineReading(rate: .megabits(reader), load: load, ownLoad: load), at: Self.later)
-        #expect(gauge.speed.isMeasured == isMeasured)
-    }
-
     @Test func `a sample beside readers counts with them`() {
         var gauge = gauge(.unknown, carrying: 20, downloads: 3)
         gauge.take(LineSample(rate: .megabits(5), limit: .sendersLine), wasWanted: true, at: .zero + .seconds(30))

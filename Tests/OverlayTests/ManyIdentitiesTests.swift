@@ -33,13 +33,12 @@ import Testing
             let count = getenv("MANY_IDENTITIES_NODES").flatMap { Int(String(cString: $0)) } ?? 40
             (honest, hostile) = (0..<count * 3 / 4, count * 3 / 4..<count)
             var conditions = VirtualNetworkSettings()
-            conditions.pulse = isLong ? nil : Self.pulse
+            (conditions.pulse, conditions.exchangesStatements) = (isLong ? nil : Self.pulse, isLong)
             if isLong { (conditions.tick, conditions.period) = (VirtualNetworkSettings.slowestTick, .month) }
             network = VirtualNetwork(seed: 1, conditions: conditions)
             for index in 0..<count {
                 let inviter = isOneBranch && index > hostile.lowerBound ? hostile.lowerBound : 0
                 network.create(share: .gigabytes(isLong ? 8 : 1), invitedBy: inviter)
-                network.nodes[index].exchangesStatements = isLong
                 if hostile.contains(index) { network.nodes[index].honesty = .sendsBadPieces }
                 network.nodes[index].hidesFiles = isLong && hostile.contains(index)
             }

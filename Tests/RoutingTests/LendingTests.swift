@@ -27,7 +27,7 @@ import Testing
             router.apply(.withheld(WithheldAllowance(kept: .gigabytes(1))))
             return router.explain(query, at: Table.now).choice
         }
-        #expect(choice(other: .megabytes(30)) == .here)
+        #expect(choice(other: .megabytes(15)) == .here)
         #expect(choice(other: .megabytes(300)) == .redirect(Table.node(2, Table.berlin, remaining: .megabytes(300))))
     }
 

@@ -129,22 +129,6 @@ import Testing
     }
 }
 
-@Suite("A publisher whose allowance a crowd has just borrowed") struct DrainedTests {
-    @Test(arguments: [(ByteCount.megabytes(115), UInt64(0)), (.gigabytes(1), 1)])
-    func `keeps its readers from an older node for a while, if little is left`(left: ByteCount, wanted: UInt64) {
-        var router = Table.router([Table.node(1, Table.berlin)], ownCopy: .complete)
-        router.apply(.withheld(WithheldAllowance(kept: .megabytes(100))))
-        #expect(
-            router.decide(Table.query(from: nil, tried: [0], ownRemaining: left), at: Table.now).chosen == Table.own)
-        router.apply(
-            .file(Table.file(holders: [RoutingHolder(id: Table.id(1), isComplete: true)], own: .complete, publisher: 0))
-        )
-        let query = Table.query(from: Table.potsdam)
-        #expect(router.choice(query) == Table.id(wanted))
-        #expect(router.explain(query, at: Table.now + .seconds(600)).chosen == Table.id(1))
-    }
-}
-
 @Suite("A redirected reader") struct BorrowingTests {
     @Test(arguments: [false, true]) func `counts as the publisher's demand, unless it has had its part`(
         hasHadItsPart: Bool

@@ -57,7 +57,7 @@ struct DownloadCounterTests {
     }
 
     @Test
-    func `each reader's speed is reported once, and older publishers get the counts without it`() throws {
+    func `each reader's speed is reported once`() throws {
         var counter = DownloadCounter()
         let readers: [(UInt32, Int64)] = [(1, 1), (1, 1), (1, 1), (2, 10), (3, 900)]
         for (client, megabits) in readers {
@@ -67,10 +67,6 @@ struct DownloadCounterTests {
         let report = DownloadReport(counts: counter.take().map { $0.count })
         let received = try DownloadReport(wireBytes: report.wireBytes)
         #expect(received.counts.first?.speeds.median == BitRate.megabits(10))
-        let plain = try #require(report.withoutSpeeds)
-        #expect(plain.wireBytes.first == 1)
-        #expect(plain.withoutSpeeds == nil)
-        #expect(try DownloadReport(wireBytes: plain.wireBytes).counts.first?.totals == report.counts[0].totals)
     }
 
     @Test(arguments: [[1, 51, 1], [1, 3, 0], [2, 3, 1, 3, 1], [2, 3, 1]] as [[UInt8]])

@@ -23,12 +23,12 @@ import Testing
                 "“a.mp4” was reported to attic. Each node decides for itself.", advice,
             ])
         let mixed = sent([
-            "attic": .told, "barn": .unreached, "cellar": .told, "den": .outdated, "shed": .unreached, "loft": .refused,
+            "attic": .told, "barn": .unreached, "cellar": .told, "shed": .unreached, "loft": .refused,
         ])
         #expect(
             ReportCommand.lines(mixed, option: " --data /srv") == [
                 "“a.mp4” was reported to attic and cellar. Each node decides for itself.",
-                "barn and shed could not be reached, and den cannot receive reports without an update, and loft will not "
+                "barn and shed could not be reached, and loft will not "
                     + "take another report from this node today; you can report the file again later.",
                 advice,
             ])

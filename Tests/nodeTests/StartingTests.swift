@@ -42,7 +42,8 @@ import Testing
         let listener = try listen(at: AdminAPI.socketPath(dataDirectory: data), readsFirstRequest: isRead)
         defer { shutdown(listener, Int32(SHUT_RD)); close(listener) }
 
-        let client = try DaemonClient(dataDirectory: data, option: "", patience: .seconds(60))
+        var client = try DaemonClient(dataDirectory: data, option: "", patience: .seconds(60))
+        client.comparesVersions = false
         let answer: String? = try? await client.tell("/v1/x", ["a"])
         #expect(answer == (isRead ? nil : "done"))
     }

@@ -12,7 +12,6 @@ public struct BlockDeliveries: Sendable {
     /// A holder forgets a list that is not repeated, since its publisher may have left, or gone back to a backup.
     public static let lifetime = Duration.seconds(35 * 86_400)
     private static let repetition = Duration.seconds(3 * 86_400)
-    /// An older node refuses each attempt.
     private static let longestPause = Duration.seconds(86_400)
     private static let atOnce = 16
 

@@ -15,7 +15,6 @@ extension FileCatalogue {
     }
 
     mutating func enqueue(_ file: FileID, for receiver: NodeID, _ part: Outbox.Part) {
-        guard !members.refuses(file, receiver) else { return }
         let lane = lane(of: file, for: receiver)
         outboxes[receiver, default: Outbox()].add(file, part, to: lane)
     }
@@ -42,9 +41,7 @@ extension FileCatalogue {
         var postings: [Posting] = []
         var withdrawn: [Withdrawal] = []
         var sent: [Outbox.Item] = []
-        // Older versions of Potluck refuse any request that contains a private file, so such files are sent separately.
-        while sent.count < limits.announced, let (file, part) = outbox[lane].next(isPrivate: sent.first?.file.isPrivate)
-        {
+        while sent.count < limits.announced, let (file, part) = outbox[lane].next {
             let entry = files[file]
             let heard: [FileEntry.ReceivedAnnouncement]
             let posted: [Verified<Posting>]
@@ -66,7 +63,7 @@ extension FileCatalogue {
                 postings.count + visible.count <= CatalogueRequest.postingLimit,
                 withdrawn.count + kept.count <= CatalogueRequest.withdrawalLimit
             else { break }
-            outbox[lane].remove(file)
+            outbox[lane].removeNext()
             guard !told.isEmpty || !kept.isEmpty else { continue }
             sent.append(Outbox.Item(file: file, part: part))
             announcements += told.map(\.announcement.value)
@@ -95,8 +92,7 @@ extension FileCatalogue {
         guard let lane = outboxes[receiver]?.underWay, let before = outboxes[receiver]?[lane].failures else { return }
         outboxes[receiver]?.underWay = nil
         defer { deliver(to: receiver) }
-        let items = items.filter { !members.refuses($0.file, receiver) }
-        guard !isTaken, !items.isEmpty else { return outboxes[receiver, default: Outbox()].endRest(of: lane) }
+        guard !isTaken else { return outboxes[receiver, default: Outbox()].endRest(of: lane) }
         let failures = before + 1
         // A dead member is told again when it is back.
         guard members.isAlive(receiver) || lane == .offered || failures < Constants.confirmationTries else {

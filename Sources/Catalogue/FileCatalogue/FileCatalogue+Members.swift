@@ -7,14 +7,13 @@ extension FileCatalogue {
     public mutating func expect(members count: Int) { members.reserve(count) }
 
     mutating func learn(_ facts: MemberFacts) {
-        let wasOlder = members.isOlderVersion(facts.id)
         let before = members.update(facts)
-        if let before, hasMoreRoom(facts, than: before) {
+        if let before, hasMoreRoom(facts, than: before) || before.isOutdated && !facts.isOutdated {
             lookForRoom()
             retry(facts.id)
         }
         guard facts.id != own else { return }
-        if let before, before.isUnproven != facts.isUnproven { recount(facts.id) }
+        if let before, before.getsNoReaders != facts.getsNoReaders { recount(facts.id) }
         if facts.isSilent != (before?.isSilent ?? false) { silenceChanged(of: facts.id, isSilent: facts.isSilent) }
         if let before, facts.isAlive, !before.isAlive || facts.since > before.since, clock.isRunning {
             compareAfterAbsence(of: facts.id)
@@ -26,14 +25,14 @@ extension FileCatalogue {
         } else if facts.isAlive, let before, facts.since > before.since {
             // The member restarted so quickly that it never counted as dead, but it may have forgotten the files that
             // it tracks. So this node announces them again.
-            if !holderLists.areKept || wasOlder { sweep(.restart(of: facts.id)) }
+            if !holderLists.areKept { sweep(.restart(of: facts.id)) }
             handOffTrackedFiles(concerning: facts.id)
         }
     }
 
     /// Gives a member that is back the time to announce its files, and to hear of their holders. It may also have withdrawn
     /// files of which nobody has told this node.
-    mutating func expectAnnouncements(of member: NodeID, since moment: Instant) {
+    private mutating func expectAnnouncements(of member: NodeID, since moment: Instant) {
         let more = hasManyFiles ? Constants.renewalPatiencePerFile * routedCopies[member, default: 0] : .zero
         let due = now + Constants.renewalPatience + more
         timers.add(.checkHolder(member, heardBefore: moment), at: due)

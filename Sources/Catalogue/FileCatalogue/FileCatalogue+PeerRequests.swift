@@ -43,9 +43,12 @@ extension FileCatalogue {
         files[file].flatMap { $0.revalidation == nil ? $0.holding : nil }
     }
 
-    /// A posting of a file that this node can serve, which the asker is allowed to see.
+    /// A posting of a file that this node can serve, which the asker is allowed to see. An outdated member gets none, so
+    /// it cannot make a copy, whoever has offered it one.
     private func posting(of file: FileID, for asker: NodeID) -> Posting? {
-        guard let held = servable(file)?.posting.value, !wouldLeaveCircle(held, at: asker) else { return nil }
+        guard let held = servable(file)?.posting.value, !wouldLeaveCircle(held, at: asker),
+            members[asker]?.isOutdated != true
+        else { return nil }
         if held.isVisible(to: asker) { return held }
         return files[file]?.postings.map(\.value).first {
             $0.isVisible(to: asker) && ContentClaim($0) == ContentClaim(held)
@@ -64,13 +67,6 @@ extension FileCatalogue {
         // this node would give up a file that a second publisher still offers, or that the same publisher has posted
         // again. The withdrawn postings come last, so that the withdrawals already apply to them.
         func isVoided(_ posting: Posting) -> Bool { withdrawals.contains { $0.voids(posting) } }
-        // The sender might have chosen this node because the usual trackers run versions that do not support private
-        // files. This node forwards the posting to the usual trackers. If they refuse it, this node tracks the file in
-        // their place.
-        let newPrivate = Set(
-            postings.map(\.file).filter { file in
-                file.isPrivate && files[file]?.holding == nil && files[file]?.placement == nil
-            })
         var isTaken = take(postings.filter { !isVoided($0) }, in: request)
         var isNews = false
         for withdrawal in withdrawals where isConcerned(with: withdrawal, from: asker) {
@@ -86,10 +82,6 @@ extension FileCatalogue {
         for file in turn.newlyTracked {
             passOnAsSubstitute(file)
             handOff(file, concerning: nil)
-        }
-        for posting in postings {
-            let isNew = newPrivate.contains(posting.file) && !trackers(of: posting.file).contains(own)
-            if isNew || !posting.isVisible(to: own) { passOn(posting.file, from: asker) }
         }
         for posting in postings where isReplaced(posting) {
             // The sender holds the file under an old posting and does not know the publisher's new one yet.
@@ -176,13 +168,6 @@ extension FileCatalogue {
             treatAsLookedUp(file)
         }
         return isTaken
-    }
-
-    /// Forwards news of a file to its trackers. Used if this node received the news but is not a tracker.
-    private mutating func passOn(_ file: FileID, from asker: NodeID) {
-        for tracker in trackers(of: file) where tracker != asker && tracker != own {
-            send(file, to: tracker, everything: true)
-        }
     }
 
     private mutating func note(

@@ -261,7 +261,6 @@ public struct FileCatalogue: Sendable {
     private mutating func ended(_ id: CallID, _ answer: Verified<CatalogueAnswer>?, _ failure: CallFailure? = nil) {
         guard let call = calls.end(id) else { return }
         if answer != nil { noteSuccessor(call.to, isThere: true) }
-        if case .olderNode? = failure { noteOlderVersion(of: call.to, refusing: call.purpose.privateFiles) }
         let isExhausted = failure == .refused(status: 503)
         if answer != nil || isExhausted { noteExhaustion(of: call.to, isExhausted) }
         if answer != nil { resumeWithdrawals(to: call.to) }
@@ -277,7 +276,7 @@ public struct FileCatalogue: Sendable {
         case .manifest(let file): manifestAnswered(file, answer)
         case .pieces(let file): piecesAnswered(file, by: call.to, answer?.value)
         case .confirm(let files): inquired(files, at: call.to, answer)
-        case .compare: compared(with: call.to, answer?.value, failure)
+        case .compare: compared(with: call.to, answer?.value)
         case .proof(let file): proofAnswered(file, answer?.value)
         case .demand(let files): if let failure { reportFailed(files, to: call.to, failure) }
         case .presence: if failure != nil { noteSuccessor(call.to, isThere: false) }

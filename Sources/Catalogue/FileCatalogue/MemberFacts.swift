@@ -17,6 +17,8 @@ public struct MemberFacts: Equatable, Sendable {
     public var isUnproven: Bool
     /// Whether the member's URL does not answer although its datagrams arrive. Such a member cannot receive requests.
     public var isSilent: Bool
+    /// Whether the member's version of Potluck is too old for this network.
+    public var isOutdated = false
     /// Whether the member still lends more than a third of its share. Nobody does once the pool has run dry.
     public var hasPlenty = false
     /// What the member may send in a month; nil if that is unknown or nothing.
@@ -36,4 +38,7 @@ public struct MemberFacts: Equatable, Sendable {
         self.isUnproven = isUnproven
         self.isSilent = isSilent
     }
+
+    /// Such a member's copies do not count, and it gets no further ones.
+    var getsNoReaders: Bool { isUnproven || isOutdated }
 }

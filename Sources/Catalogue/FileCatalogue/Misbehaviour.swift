@@ -152,9 +152,9 @@ extension FileCatalogue {
 
     /// Whether a copy that this member claims to have counts as a copy. The copy does not count if the member sent a
     /// wrong piece of the file, or was caught more often than a disk error would explain. Nor does it count if the
-    /// member never proved its URL, since no clients can be sent there.
+    /// member never proved its URL or is outdated, since no clients can be sent there.
     func isBelieved(_ id: NodeID, of entry: FileEntry) -> Bool {
-        !entry.liars.contains(id) && !misbehaviourLog.isDistrusted(id) && members[id]?.isUnproven != true
+        !entry.liars.contains(id) && !misbehaviourLog.isDistrusted(id) && members[id]?.getsNoReaders != true
     }
 
     /// Schedules a new count of the copies of each tracked file that the member claims to hold. Called when the

@@ -40,9 +40,6 @@ struct Outbox: Sendable {
         var failures = 0
         var restsUntil = Instant(nanoseconds: .min)
 
-        /// How far `next` looks for a file of the wanted kind.
-        private static let lookAhead = 1024
-
         var count: Int { order.count }
 
         var items: [Item] { order.compactMap { file in parts[file].map { Item(file: file, part: $0) } } }
@@ -50,24 +47,10 @@ struct Outbox: Sendable {
         func contains(_ file: FileID) -> Bool { parts[file] != nil }
 
         /// The next file to announce.
-        /// - Parameter isPrivate: which files to consider: only private ones, only others, or all if `nil`.
-        func next(isPrivate: Bool?) -> (file: FileID, part: Part)? {
-            order.prefix(Self.lookAhead).first { isPrivate == nil || $0.isPrivate == isPrivate }.flatMap { file in
-                parts[file].map { (file, $0) }
-            }
-        }
+        var next: (file: FileID, part: Part)? { order.first.flatMap { file in parts[file].map { (file, $0) } } }
 
-        /// Removes a file that `next` has returned.
-        mutating func remove(_ file: FileID) {
-            if let index = order.firstIndex(of: file) { order.remove(at: index) }
-            parts[file] = nil
-        }
-
-        fileprivate mutating func takePrivateFiles() -> [FileID] {
-            let taken = Array(order.filter(\.isPrivate))
-            order.removeAll(where: \.isPrivate)
-            for file in taken { parts[file] = nil }
-            return taken
+        mutating func removeNext() {
+            if let file = order.popFirst() { parts[file] = nil }
         }
 
         fileprivate mutating func add(_ file: FileID, _ part: Part) {
@@ -109,9 +92,6 @@ struct Outbox: Sendable {
     func readyLane(at now: Instant) -> Lane? {
         underWay == nil ? Lane.allCases.first { self[$0].count > 0 && self[$0].restsUntil <= now } : nil
     }
-
-    /// Removes the private files, and returns them.
-    mutating func takePrivateFiles() -> [FileID] { withdrawn.takePrivateFiles() + offered.takePrivateFiles() }
 
     mutating func add(_ file: FileID, _ part: Part, to lane: Lane) {
         if lane == .offered { parked[file] = nil }

@@ -18,15 +18,6 @@ struct PendingCalls: Sendable {
             case demand([FileID])
             /// To find out whether the member answers at all.
             case presence
-
-            /// The private files that the question reveals to the member.
-            var privateFiles: [FileID] {
-                switch self {
-                case .announce(let items): items.map(\.file).filter(\.isPrivate)
-                case .offer(let file, _): file.isPrivate ? [file] : []
-                case .lookUp, .firstCopy, .manifest, .pieces, .confirm, .compare, .proof, .demand, .presence: []
-                }
-            }
         }
 
         let purpose: Purpose

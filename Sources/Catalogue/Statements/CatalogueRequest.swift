@@ -16,13 +16,11 @@ public enum CatalogueRequest: Hashable, Sendable {
     case pieces(FileID)
     /// After a restart, a holder asks a publisher or a tracker whether these files are still offered.
     case confirm([FileID])
-    /// A holder tells a tracker how many bytes of each listed file it has recently sent to readers. Nodes of the first
-    /// release refuse this request.
+    /// A holder tells a tracker how many bytes of each listed file it has recently sent to readers.
     case demand([DemandReport])
     /// A publisher asks a member to hold a file that no other node can serve, and says how often it was read lately.
-    /// Nodes of older versions refuse this request.
     case firstCopy(FileOffer, reads: UInt32)
-    /// Asks in which of these ranges the member knows something else. Nodes of older versions refuse this request.
+    /// Asks in which of these ranges the member knows something else.
     case compare(FileRanges)
 
     public static let announcementLimit = 256

@@ -26,8 +26,7 @@ extension Withdrawal {
     private static let finalSequence: UInt64 = 1 << 62
 
     /// A draft that withdraws all postings of the file by this posting's publisher, even those signed by a duplicate
-    /// node with the same key. Nodes of older versions ignore key revocations. Without this withdrawal, they would keep
-    /// offering the file under the old key's postings after the successor has withdrawn the file.
+    /// node with the same key. It makes the trackers pass the successor's posting on to the holders.
     public init(forGood posting: Posting, at now: WallTime) {
         self.init(
             file: posting.file, publisher: posting.publisher, sequence: Self.finalSequence, at: now, keptUntil: nil)

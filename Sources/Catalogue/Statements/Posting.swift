@@ -134,7 +134,6 @@ extension Posting {
 
 extension PermittedHolders: WireCodable {
     /// In the posting of a private file, this value and the hash of the key precede the permitted holders on the wire.
-    /// The first versions of Potluck do not know this value, and refuse the posting. So they never hold a private file.
     fileprivate static let kindWithKey: UInt8 = 2
 
     public func encode(into writer: inout WireWriter) {

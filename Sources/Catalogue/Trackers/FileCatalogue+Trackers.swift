@@ -3,8 +3,7 @@ public import Primitives
 /// Which members track a file, and which may learn that it exists.
 ///
 /// If a file is posted for a list of members, its trackers are chosen from that list, so no other member learns of the
-/// file. Older versions of Potluck still choose the trackers among all members. If such a tracker is not on the list,
-/// it passes the posting on to the right trackers, and soon forgets the posting.
+/// file.
 extension FileCatalogue {
     /// The members that may learn that the file exists, as far as this node knows.
     func audience(of file: FileID) -> PermittedHolders {
@@ -30,22 +29,11 @@ extension FileCatalogue {
     }
 
     /// Whether the member is entitled to offer this posting's file to others. Trackers chosen among all members are
-    /// entitled too, because older versions of Potluck choose them so even if the posting is for a list of members.
+    /// entitled too, because the file may have another posting for the whole network.
     func mayOffer(_ posting: Posting, _ tracker: NodeID) -> Bool {
         tracker == own || members.isNearTracker(tracker, of: posting.file, among: PermittedHolders(knowing: [posting]))
             || members.isNearTracker(tracker, of: posting.file)
             || !circles.isEmpty && members.isNearTracker(tracker, of: posting.file, among: audience(of: posting))
-    }
-
-    /// Notes that a member refused these private files, because its version of Potluck does not know such files. Other
-    /// members become their trackers instead.
-    mutating func noteOlderVersion(of member: NodeID, refusing refused: [FileID]) {
-        guard !refused.isEmpty else { return }
-        members.noteOlderVersion(member)
-        for file in refused + (outboxes[member]?.takePrivateFiles() ?? []) {
-            tellTrackers(of: file, onlyNew: true)
-            if files[file]?.placement != nil { updateCopies(of: file) }
-        }
     }
 
     /// The members that have to remember the file's withdrawals: the trackers of each withdrawn posting. The trackers

@@ -11,6 +11,7 @@ struct KnownMembers: Sendable {
         static let isSilent = MemberFlags(rawValue: 8)
         static let hasPlenty = MemberFlags(rawValue: 16)
         static let hasSpeed = MemberFlags(rawValue: 32)
+        static let isOutdated = MemberFlags(rawValue: 64)
 
         init(rawValue: UInt8) {
             self.rawValue = rawValue
@@ -23,6 +24,7 @@ struct KnownMembers: Sendable {
             if facts.isSilent { insert(.isSilent) }
             if facts.hasPlenty { insert(.hasPlenty) }
             if facts.speed != .unknown { insert(.hasSpeed) }
+            if facts.isOutdated { insert(.isOutdated) }
         }
     }
 
@@ -45,8 +47,6 @@ struct KnownMembers: Sendable {
     private var refusedReportsAt: [NodeID: Instant] = [:]
     /// Members that refused the last request because they had no allowance for answers. Can include this node.
     private(set) var exhausted: Set<NodeID> = []
-    /// Members that refused private files, because their version of Potluck does not know such files.
-    private var olderMembers: Set<NodeID> = []
 
     /// A placeholder in `places` for members whose place is unknown.
     private static let unknownPlace: Place = {
@@ -91,8 +91,6 @@ struct KnownMembers: Sendable {
             return nil
         }
         let before = self[index]
-        // The member restarted, perhaps with a newer version.
-        if facts.since > before.since { olderMembers.remove(facts.id) }
         flags[index] = MemberFlags(facts)
         places[index] = facts.place ?? Self.unknownPlace
         remaining[index] = QuantisedByteCount(facts.remaining)
@@ -106,7 +104,6 @@ struct KnownMembers: Sendable {
         speeds[id] = nil
         silentSince[id] = nil
         refusedReportsAt[id] = nil
-        olderMembers.remove(id)
         exhausted.remove(id)
         guard let index = index(of: id) else { return nil }
         let before = self[index]
@@ -154,13 +151,6 @@ struct KnownMembers: Sendable {
         isExhausted ? exhausted.insert(id).inserted : !exhausted.isEmpty && exhausted.remove(id) != nil
     }
 
-    mutating func noteOlderVersion(_ id: NodeID) { olderMembers.insert(id) }
-
-    func isOlderVersion(_ id: NodeID) -> Bool { !olderMembers.isEmpty && olderMembers.contains(id) }
-
-    /// Whether the member refuses every request about this file.
-    func refuses(_ file: FileID, _ id: NodeID) -> Bool { file.isPrivate && olderMembers.contains(id) }
-
     private func index(of id: NodeID) -> Int? {
         let index = position(of: id)
         return index < ids.count && ids[index] == id ? index : nil
@@ -201,8 +191,7 @@ struct KnownMembers: Sendable {
     }
 
     /// The three members that rank highest. If they are all of one branch, one operator might run all three, so the
-    /// highest-ranking member of another branch is added. That member replaces none of the three, because older
-    /// versions of Potluck ignore branches.
+    /// highest-ranking member of another branch is added.
     func regularTrackers(of file: FileID, among audience: PermittedHolders) -> [NodeID] {
         var trackers = first(Rendezvous.trackerCount, for: file, among: audience)
         guard let tree = invitations, !tree.isFlat else { return trackers }
@@ -234,9 +223,9 @@ struct KnownMembers: Sendable {
     ) -> [NodeID] {
         switch audience {
         case .network:
-            Rendezvous.first(count, of: aliveMembers, for: file) { !refuses(file, $0) && isEligible($0) }
+            Rendezvous.first(count, of: aliveMembers, for: file) { isEligible($0) }
         case .named(let nodes):
-            Rendezvous.first(count, of: nodes, for: file) { isAlive($0) && !refuses(file, $0) && isEligible($0) }
+            Rendezvous.first(count, of: nodes, for: file) { isAlive($0) && isEligible($0) }
         }
     }
 
@@ -248,9 +237,9 @@ struct KnownMembers: Sendable {
     ) -> Bool {
         let rank = Rendezvous.Rank(of: own, for: file)
         func ranksHigher(_ index: Int) -> Bool {
-            flags[index].contains(.isAlive) && flags[index].isDisjoint(with: [.isUnproven, .isSilent])
+            flags[index].contains(.isAlive) && flags[index].isDisjoint(with: [.isUnproven, .isSilent, .isOutdated])
                 && Rendezvous.Rank(of: ids[index], for: file) > rank && ids[index] != other
-                && !refuses(file, ids[index]) && !exhausted.contains(ids[index])
+                && !exhausted.contains(ids[index])
         }
         guard case .named(let nodes) = audience else { return !ids.indices.contains(where: ranksHigher) }
         return nodes.contains(own) && !nodes.contains { index(of: $0).map(ranksHigher) ?? false }
@@ -273,7 +262,7 @@ extension KnownMembers: RandomAccessCollection {
             id: ids[index], isAlive: flags.contains(.isAlive), place: flags.contains(.hasPlace) ? places[index] : nil,
             remaining: remaining[index].byteCount, freeDisk: freeDisk[index].byteCount, since: since[index],
             isUnproven: flags.contains(.isUnproven), isSilent: flags.contains(.isSilent))
-        facts.hasPlenty = flags.contains(.hasPlenty)
+        (facts.hasPlenty, facts.isOutdated) = (flags.contains(.hasPlenty), flags.contains(.isOutdated))
         if case let share = shares[index].byteCount, share > .zero { facts.share = share }
         if flags.contains(.hasSpeed) { facts.speed = speeds[facts.id] ?? .unknown }
         return facts

@@ -17,14 +17,11 @@ public struct BudgetCount: StatementContainer {
     public var terms: BudgetTerms?
 
     public var statements: [any Statement] { terms.map { [$0] } ?? [] }
-
-    /// The form that version 0.3.0 reads.
-    public var plain: BudgetCount { BudgetCount(file: file, period: period, limit: limit, sent: sent) }
 }
 
 extension BudgetCount: WireCodable {
     public func encode(into writer: inout WireWriter) {
-        let isPlain = self == plain
+        let isPlain = reported == .zero && terms == nil
         writer.write(isPlain ? 1 : 2 as UInt8)
         writer.write(file)
         writer.write(period.starts)

@@ -48,7 +48,9 @@ struct FileBudget: Sendable {
     }
 
     private func count(for node: NodeID, from sender: NodeID) -> BudgetCount {
-        if node == publisher { return own.plain }
+        if node == publisher {
+            return BudgetCount(file: own.file, period: own.period, limit: own.limit, sent: own.sent)
+        }
         var count = own
         if sender == publisher {
             count.sent = total.sent - (others[node] ?? .zero)

@@ -116,7 +116,7 @@ public final class FileBudgets: Sendable {
         return { sent in self.budgets.withLock { if $0[file]?.own.period == period { $0[file]?.add(sent - size) } } }
     }
 
-    /// Older nodes know no budgets, so the publisher counts the readers whom it sends to them.
+    /// The publisher counts the readers whom it sends to a holder that does not keep the budget, such as a mirror.
     func redirected(_ size: Int64, of file: FileID, to holder: NodeID) {
         budgets.withLock { if $0[file]?.publisher == own, $0[file]?.others[holder] == nil { $0[file]?.add(size) } }
     }

@@ -94,7 +94,7 @@ struct PeerResponder {
         do { return try Message(wireBytes: bytes) } catch { throw HTTPError(error) }
     }
 
-    /// A node that lacks a part answers like an older one.
+    /// A node that lacks a part answers as if it did not know the request.
     private func known<Part>(_ part: Part?) throws(HTTPError) -> Part {
         guard let part else { throw HTTPError(WireError.malformed("a request of unknown kind")) }
         return part

@@ -156,6 +156,7 @@ extension Exclusion.Reason {
         case .dead, .suspected: "does not answer"
         case .passedOver: "does not answer just now, and is asked again until it does"
         case .silent: "does not answer over HTTP, and is asked again until it does"
+        case .outdated: "needs an update of Potluck"
         case .notPermitted: "not vouched for by the publisher"
         case .incomplete: "does not have all these bytes yet"
         case .unproven: "has not proven its address yet"

@@ -172,6 +172,9 @@ extension Connection {
             ) {
                 if response.isRefusal { Self.markRefusal(&$0) }
                 if body.isBeyondAllowance { $0.write(field: "Potluck-Exhausted: ", "1") }
+                if body.kind == .prove {
+                    $0.write(field: "Potluck-Version: ", connection.services.frontPage().version.utf8)
+                }
                 if body.kind == .prove, let url = connection.services.secureURL() {
                     $0.write(field: "Potluck-Secure-URL: ", url.utf8)
                 }

@@ -49,7 +49,7 @@ extension Connection {
             async let asked = source.holders(of: torrent, among: needsOthers ? holders.all : [])
             let (info, others) = await (source.info(of: torrent), asked)
             if file.own != .complete, mayRedirect,
-                let other = others.first(where: { format.isForTorrents ? $0.status?.isOn == true : $0.status != nil })
+                let other = others.first(where: { !format.isForTorrents || $0.status.isOn })
             {
                 return .at(other.node, url: other.url)
             }
@@ -59,14 +59,11 @@ extension Connection {
             }
             guard let info else {
                 guard file.own != .complete, !others.isEmpty else { return .notYet }
-                // Holders of version 0.3 know only the hybrid kind.
-                return torrent.kind == .version1 && others.contains { $0.status == nil }
-                    ? .replaced(by: "\(torrent.name).\(format)")
-                    : .never("No holder of this file offers it as a torrent.")
+                return .never("No holder of this file offers it as a torrent.")
             }
             // Clients get the metadata of a magnet link only from a seed.
             if format == .magnet, !readerSeeds {
-                let seeds = others.filter { $0.status?.isOn == true && $0.status?.port != nil }.map(\.node)
+                let seeds = others.filter { $0.status.isOn && $0.status.port != nil }.map(\.node)
                 guard !seeds.isEmpty else {
                     return isBrowser
                         ? .replaced(by: "\(torrent.inLinks).torrent")

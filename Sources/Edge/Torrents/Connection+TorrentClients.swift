@@ -33,7 +33,7 @@ extension Connection {
         ask {
             await source.holders(of: torrent, among: request.needsSeeds || !isKnown ? holders.all : [])
         } then: { connection, answers in
-            let ready = answers.filter { $0.status?.hashes?.short.contains(request.infoHash) == true }
+            let ready = answers.filter { $0.status.hashes?.short.contains(request.infoHash) == true }
             guard isKnown || !ready.isEmpty else { return connection.refuseAnnouncement() }
             let (client, now) = (connection.client, connection.services.now())
             let seeds = ready.filter { holders.paying.map(\.id).contains($0.node) }.compactMap { $0.seed(for: client) }

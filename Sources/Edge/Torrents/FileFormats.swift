@@ -35,15 +35,14 @@ struct TorrentLinks {
     /// - Parameter paying: the holders that can afford to send pieces.
     init(_ torrent: TorrentName, by publisher: NodeID, _ holders: [TorrentHolder], paying: [NodeID]) {
         func path(_ name: String) -> String { "/\(torrent.file)/\(PeerProtocol.percentEncoded(name))" }
-        trackers = holders.filter { $0.status?.isOn == true }
+        trackers = holders.filter { $0.status.isOn }
             .sorted { ($0.node == publisher ? 0 : 1, $0.node) < ($1.node == publisher ? 0 : 1, $1.node) }
             .prefix(Self.trackerLimit).map { $0.url + "/announce" + path(torrent.inLinks) }
         // Readers do not pass on what they can get from a web seed. So a node that can be a seed is one only for the
         // clients that cannot reach it otherwise.
-        webSeeds = holders.filter { $0.status?.isOn != false && paying.contains($0.node) }.compactMap { holder in
+        webSeeds = holders.filter { $0.status.isOn && paying.contains($0.node) }.compactMap { holder in
             let url = holder.url + "/f" + path(torrent.name)
-            guard let status = holder.status else { return url }
-            if status.port == nil { return url + FileResourceKind.webSeedEnding }
+            if holder.status.port == nil { return url + FileResourceKind.webSeedEnding }
             return torrent.kind == .version1 ? url + FileResourceKind.webSeedEnding + "?fallback" : nil
         }
     }

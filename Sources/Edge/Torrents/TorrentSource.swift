@@ -21,10 +21,9 @@ public struct TorrentHolder: Sendable {
     let node: NodeID
     let url: String
     let addresses: [IPAddress]
-    /// Nil if the node is too old to know of torrents.
-    public let status: SeedingStatus?
+    public let status: SeedingStatus
 
-    public init(node: NodeID, url: String, addresses: [IPAddress], status: SeedingStatus?) {
+    public init(node: NodeID, url: String, addresses: [IPAddress], status: SeedingStatus) {
         self.node = node
         self.url = url
         self.addresses = addresses
@@ -33,7 +32,7 @@ public struct TorrentHolder: Sendable {
 
     /// One address, since a client would otherwise connect twice.
     func seed(for client: IPAddress) -> Endpoint? {
-        guard let status, status.isOn, let port = status.port else { return nil }
+        guard status.isOn, let port = status.port else { return nil }
         let alike = addresses.first { $0.networkOrder.count == client.networkOrder.count }
         return (alike ?? addresses.first).map { Endpoint(address: $0, port: port) }
     }

@@ -1,7 +1,6 @@
 public import Primitives
 
-/// A statement about the network. All members keep it and pass it on. It is not a case of `MemberNews`, because nodes
-/// of older versions refuse news of an unknown kind.
+/// A statement about the network. All members keep it and pass it on.
 public enum NetworkStatement: Hashable, Sendable {
     case ban(Ban)
     case charter(Charter)

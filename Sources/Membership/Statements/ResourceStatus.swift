@@ -39,8 +39,7 @@ public struct ResourceStatus: Statement {
     public var isExhausted: Bool { remaining == .nothing }
 
     /// Whether this is the last status before the node stops. Such a status reports no allowance, no disk space and the
-    /// heaviest load. Nodes of the first release do not recognise such a status, and only conclude that the allowance
-    /// is spent. When the node starts again, its first status replaces this one.
+    /// heaviest load. When the node starts again, its first status replaces this one.
     public var isFarewell: Bool { isExhausted && freeDisk == .nothing && load == Self.heaviestLoad }
 
     public func encodeBody(into writer: inout WireWriter) {

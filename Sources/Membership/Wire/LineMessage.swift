@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A datagram about the lines of two members. It is not passed on, and nodes before version 0.4 drop it.
+/// A datagram about the lines of two members. It is not passed on.
 public struct LineMessage: Hashable, Sendable {
     public enum Subject: Hashable, Sendable {
         /// Nothing but the report.

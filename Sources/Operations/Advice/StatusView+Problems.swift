@@ -62,7 +62,14 @@ extension StatusView {
             "\(HumanReadable.count($0.count, "file here was", "files here were")) reported by other members: "
                 + "\(HumanReadable.names($0.map(\.name))). `\(program) show\(option) <file>` says why, and what you can do."
         }
+        let outdated = outdatedMembers.map {
+            let (runs, gets, whom) =
+                $0.count == 1 ? ("runs", "it gets", "its operator") : ("run", "they get", "their operators")
+            return "\(HumanReadable.list($0.map(\.shown))) \(runs) a version of Potluck older than "
+                + "\(PotluckVersion.oldestMember), so \(gets) no readers and no copies; ask \(whom) for an update."
+        }
         let others = [
+            Problem("outdatedMembers", outdated, end: "No member needs an update any more.", page: .network),
             Problem("unconfirmedFiles", unconfirmed, end: "The files that are held here are served again."),
             Problem("reportedFiles", reported, end: "No file here is reported any more.", page: .network),
             warning(option)?.problem,

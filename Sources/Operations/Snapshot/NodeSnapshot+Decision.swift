@@ -109,6 +109,7 @@ extension Exclusion.Reason {
         case .dead, .suspected: "does not answer"
         case .passedOver: "does not answer now, and is asked again until it does"
         case .silent: "does not answer over HTTP, and is asked again until it does"
+        case .outdated: "runs a version older than \(PotluckVersion.oldestMember), and needs an update"
         case .notPermitted: "is not among the nodes that the publisher allows to serve it"
         case .incomplete: "does not have all of it yet"
         case .unproven: "has not proved yet that it can be reached at its URL"

@@ -37,8 +37,7 @@ public struct FileList: Sendable {
     fileprivate let snapshot: NodeSnapshot
     fileprivate let ended: [FileID: FileView]
 
-    /// Leaves out files that are restricted to other members. A node with older software may have told this node about
-    /// such files.
+    /// Leaves out files that are restricted to other members. A faulty member may have told this node about them.
     public func views(of files: some Sequence<FileID>) -> [FileView] {
         let catalogue = snapshot.overlay.catalogue
         var members = MemberStates(snapshot)
@@ -54,7 +53,8 @@ public struct FileList: Sendable {
 struct MemberStates {
     struct State {
         let name: String?
-        let answers: Bool
+        /// Whether its copies count: it answers, and is not outdated.
+        let counts: Bool
     }
 
     let present: Int
@@ -64,8 +64,8 @@ struct MemberStates {
 
     mutating func state(of id: NodeID, in snapshot: NodeSnapshot) -> State {
         if let known = states[id] { return known }
-        let state = State(
-            name: snapshot.name(of: id).name, answers: snapshot.overlay.membership[id].map(snapshot.answers) == true)
+        let answers = snapshot.overlay.membership[id].map(snapshot.answers) == true
+        let state = State(name: snapshot.name(of: id).name, counts: answers && !snapshot.overlay.isOutdated(id))
         states[id] = state
         return state
     }

@@ -107,7 +107,7 @@ extension NodeSnapshot {
     private func replicas(_ route: FileRoute, _ members: inout MemberStates) -> Int {
         let publisher = route.posting.publisher
         let others = route.holders.count {
-            $0.isComplete && $0.id != publisher && members.state(of: $0.id, in: self).answers
+            $0.isComplete && $0.id != publisher && members.state(of: $0.id, in: self).counts
         }
         return others + (route.own == .complete && publisher != facts.id ? 1 : 0)
     }

@@ -76,6 +76,8 @@ extension NodeSnapshot {
             view.state = .away
         } else if route?.isSilent == true || route?.isUnreached == true {
             (view.state, view.obstacle) = (.away, .unreached)
+        } else if route?.isOutdated == true {
+            view.obstacle = .outdated
         } else if let status, status.remaining.byteCount < posting.length {
             view.state = .noAllowance
         } else if let status, status.freeDisk.byteCount < posting.length {

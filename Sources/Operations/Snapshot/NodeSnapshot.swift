@@ -36,7 +36,8 @@ public struct NodeSnapshot: Sendable {
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
             support: facts.support == SupportView() ? nil : facts.support, reach: reach,
             unusualReaders: facts.unusualReaders.isEmpty ? nil : facts.unusualReaders,
-            clocks: facts.clocks.isEmpty ? nil : Array(facts.clocks.prefix(32)), isCutOff: isCutOff ? true : nil)
+            clocks: facts.clocks.isEmpty ? nil : Array(facts.clocks.prefix(32)), isCutOff: isCutOff ? true : nil,
+            outdatedMembers: outdatedMembers)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer
@@ -122,6 +123,12 @@ public struct NodeSnapshot: Sendable {
             case .banned: counts.banned = (counts.banned ?? 0) + 1
             }
         }
+    }
+
+    private var outdatedMembers: [NodeReference]? {
+        let outdated = overlay.membership.members.filter { overlay.isOutdated($0.id) && $0.isPresent }
+        return outdated.isEmpty
+            ? nil : Array(outdated.map { name(of: $0.id) }.sorted { $0.shown < $1.shown }.prefix(32))
     }
 
     private func view(_ member: Member, _ misdeeds: MisbehaviourCounts?) -> PeerView {

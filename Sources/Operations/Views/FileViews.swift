@@ -106,6 +106,8 @@ public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
     public enum Obstacle: String, Codable, Sendable {
         /// It answers datagrams, but not HTTP requests at its URL.
         case unreached
+        /// Its version of Potluck is too old for this network.
+        case outdated
         /// Its operator does not want such files.
         case declined
         /// It has reached its limit for files of this publisher: of disk, or of unread copies.

@@ -26,7 +26,7 @@ public struct MoveRequest: Codable, Equatable, Sendable {
 /// The answer to a `MoveRequest`.
 public struct MoveReport: Codable, Equatable, Sendable {
     public struct Member: Codable, Equatable, Sendable {
-        public enum Outlook: String, Codable, Sendable { case follows, away, decidesAlone, tooOld }
+        public enum Outlook: String, Codable, Sendable { case follows, away, decidesAlone }
 
         public var node: NodeReference
         public var outlook: Outlook
@@ -47,12 +47,8 @@ public struct MoveReport: Codable, Equatable, Sendable {
     public var lines: [String] {
         let outlooks: [(Member.Outlook, String)] = [
             (.follows, "Follows within seconds"),
-            (.away, "Does not answer now, and follows on its return if it runs version 0.4 or later"),
+            (.away, "Does not answer now, and follows on its return"),
             (.decidesAlone, "Follows only when its operator runs `\(program) network --follow`"),
-            (
-                .tooOld,
-                "Too old to follow; until it is updated to version 0.4, it stays behind and serves even withdrawn files"
-            ),
         ]
         return sentences
             + outlooks.compactMap { outlook, text in

@@ -78,6 +78,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var clocks: [ClockDifferenceView]?
     /// True if none of this node's neighbours answers. It then hears nothing of the other members, which still count as alive.
     public var isCutOff: Bool?
+    /// The members whose version is older than `PotluckVersion.oldestMember`, by name. At most 32; nil if there are none.
+    public var outdatedMembers: [NodeReference]?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

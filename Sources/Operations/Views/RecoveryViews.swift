@@ -70,7 +70,7 @@ public struct RecoveryCheckView: Codable, Equatable, Sendable {
 public struct NamesView: Codable, Equatable, Sendable {
     /// Those that belong to another publisher there.
     public var taken: [String] = []
-    /// The nodes at the name's addresses that are too old to answer for them, or have no room for their index.
+    /// The nodes at the name's addresses that do not answer for them, or have no room for their index.
     public var notAnswering: [NodeReference] = []
     /// Those that have not got the latest changes.
     public var behind: [NodeReference] = []
@@ -89,7 +89,7 @@ public struct NamesView: Codable, Equatable, Sendable {
             let nodes = notAnswering.map { ($0.name ?? "\($0.id.short)").printable }.joined(separator: ", ")
             return
                 "feeds and paths have links with \(site), since \(nodes) cannot answer for them at the network's name; "
-                + "a node needs version 0.4, the setting “networkName” and room on its disk for that"
+                + "a node needs the setting “networkName” and room on its disk for that"
         }
         guard !taken.isEmpty else { return nil }
         return

@@ -28,8 +28,6 @@ public struct ReportRecipientView: Codable, Equatable, Sendable {
         case told
         /// The node does not answer, or the report could not be sent.
         case unreached
-        /// The node runs an older version of Potluck, which does not support reports.
-        case outdated
         /// The node accepts no more reports from this sender today.
         case refused
     }

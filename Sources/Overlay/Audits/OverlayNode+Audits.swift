@@ -104,9 +104,7 @@ extension OverlayNode {
         if !accusation.isAccusation, entry.asker != membership.own.id { receivers.append(entry.asker) }
         accusation.isAccusation = true
         for receiver in receivers where !catalogue.isExcluded(receiver) {
-            guard let member = membership[receiver], exchange?.mayKnow(member) == true,
-                let call = exchange?.call(receiver)
-            else { continue }
+            guard membership[receiver]?.isRunning == true, let call = exchange?.call(receiver) else { continue }
             reach(receiver, .call(call, .audit(accusation), to: receiver), at: now, into: &actions)
         }
     }

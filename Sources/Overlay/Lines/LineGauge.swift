@@ -20,9 +20,6 @@ public struct LineGauge: Sendable {
     /// A sample may have shown the speed of its receiver's line. For this many readings, or until a transfer is as fast,
     /// the node takes readers that a holder of the same speed would get.
     private var trialReadings = 0
-    /// The highest rate while copies were sent, and whether the line has been idle since the last one.
-    private var copies = (peak: BitRate.zero, haveEnded: false)
-    private var isSampled = false
     private var fullSince: Instant?
     /// When readers last had to share the full line for a while.
     public private(set) var heldReadersBackAt: Instant?
@@ -62,8 +59,8 @@ public struct LineGauge: Sendable {
     /// Whether a member should take a sample.
     var isInDoubt: Bool { slowReadings >= (speed.isMeasured ? Self.readingsForDoubt : 1) }
 
-    /// The load for the status, by which nodes before version 0.4 choose between holders in one place: 0 for fewer than
-    /// 8 downloads, and one more each time their number doubles. A full line has the highest class.
+    /// The load for the status, which is only shown to people: 0 for fewer than 8 downloads, and one more each time their
+    /// number doubles. A full line has the highest class.
     var loadClass: UInt8 {
         let doublings = UInt8(Int.bitWidth - (reading.load.downloads / 8).leadingZeroBitCount)
         return fullSince != nil ? ResourceStatus.heaviestLoad : min(ResourceStatus.heaviestLoad, doublings)
@@ -75,7 +72,6 @@ public struct LineGauge: Sendable {
         // A line that is much faster than it was measured has changed, and may be faster still.
         if new.rate > found.rate * 1.5 { (found.isMeasured, trialReadings) = (false, 0) }
         found.rate = max(found.rate, new.rate)
-        compareWithCopies(new)
         let isFull = new.rate >= speed.expected * Self.full
         if new.load.downloads > 0 {
             slowReadings = isFull ? 0 : slowReadings + 1
@@ -88,23 +84,9 @@ public struct LineGauge: Sendable {
         }
     }
 
-    /// If a member and a reader reach the same limit, and nobody was faster, it is that of this line. So a node learns its
-    /// speed among older members too, which take no samples.
-    private mutating func compareWithCopies(_ new: LineReading) {
-        if new.hasCopies {
-            copies = (max(copies.peak, new.rate), false)
-        } else if new.load.downloads == 0 {
-            copies.haveEnded = true
-        } else if copies.haveEnded, !isSampled, min(copies.peak, new.rate) > found.rate * 0.9,
-            found.rate < LineSpeed.presumed
-        {
-            found.isMeasured = true
-        }
-    }
-
     /// - Parameter wasWanted: whether this node has asked for the sample. No member can make it slow on its own accord.
     mutating func take(_ sample: LineSample, wasWanted: Bool, at now: Instant) {
-        (slowReadings, isSampled) = (0, true)
+        slowReadings = 0
         // The sample has shared the line with whatever else was sent.
         let rate = max(sample.rate, now - peak.at <= Self.peakMemory ? peak.rate : .zero)
         if sample.limit == .length {

@@ -6,17 +6,14 @@ public struct LineReading: Equatable, Sendable {
     public var rate: BitRate
     public var load: LineLoad
     public var ownLoad: LineLoad
-    /// Whether copies of the node's own files are among the transfers.
-    public var hasCopies: Bool
 
     public static let idle = LineReading(rate: .zero, load: .idle, ownLoad: .idle)
     /// The time between two readings while the node sends files.
     public static let interval = Duration.milliseconds(500)
 
-    public init(rate: BitRate, load: LineLoad, ownLoad: LineLoad, hasCopies: Bool = false) {
+    public init(rate: BitRate, load: LineLoad, ownLoad: LineLoad) {
         self.rate = rate
         self.load = load
         self.ownLoad = ownLoad
-        self.hasCopies = hasCopies
     }
 }

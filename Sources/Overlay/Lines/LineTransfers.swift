@@ -95,8 +95,7 @@ public struct LineTransfers: Sendable {
         let backlog = downloads >= count ? all : ByteCount(Int64(min(Double(all.bytes), typical * Double(downloads))))
         return LineReading(
             rate: rate, load: LineLoad(downloads: downloads, backlog: backlog + queued),
-            ownLoad: ownCount > 0 ? LineLoad(downloads: ownCount, backlog: min(own.backlog, backlog) + queued) : .idle,
-            hasCopies: copyCount > 0)
+            ownLoad: ownCount > 0 ? LineLoad(downloads: ownCount, backlog: min(own.backlog, backlog) + queued) : .idle)
     }
 
     /// Returns what the transfer has sent in this interval.

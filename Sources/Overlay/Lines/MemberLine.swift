@@ -29,7 +29,7 @@ struct MemberLine: Sendable {
     private var samplePause = SamplePause()
     private var outages = (count: 0.0, at: Instant.zero)
 
-    /// A member that has not answered this many questions is probably of an older version.
+    /// A member that has not answered this many questions is asked only after `silentPause`.
     private static let unansweredLimit = 4
     private static let silentPause = Duration.seconds(600)
 

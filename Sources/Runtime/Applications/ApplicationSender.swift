@@ -26,17 +26,13 @@ struct ApplicationSender: Sendable {
         }
         var refusal: String?
         let silence =
-            "no node of version 0.4 or later answers at \(ItemLookup.choice(of: urls)); check the link, or ask for an invite"
+            "no node answers at \(ItemLookup.choice(of: urls)); check the link, or ask for an invite"
         for url in urls {
             do throws(JoinFailure) {
                 return try await joiner.client.submit(application, to: nil, at: url)
             } catch {
                 guard !error.isAboutAddress else { continue }
-                // An older node takes this request only from members, which name their receiver.
-                refusal =
-                    if case .refused(status: 421, _) = error {
-                        "the node at \(url) is older than version 0.4; ask its operator for an invite"
-                    } else { "\(error)" }
+                refusal = "\(error)"
                 break
             }
         }

@@ -91,8 +91,7 @@ final class Siblings: Sendable {
         try? await due.prefix(Self.askedTogether).forEach(atOnce: Self.askedTogether) { [self] card in
             let result = await context.client.ask(
                 Proofs(buckets.values.compactMap { $0.proof(by: own, to: card.nodeID) }), of: card)
-            let isSettled =
-                (try? learn(result.get(), of: card.nodeID, buckets)) != nil || result == .failure(.olderNode)
+            let isSettled = (try? learn(result.get(), of: card.nodeID, buckets)) != nil
             state.withLock {
                 var backoff = $0.asked[card.nodeID]?.backoff ?? Backoff(from: .milliseconds(500))
                 let pause = backoff.next(upTo: .seconds(3600))

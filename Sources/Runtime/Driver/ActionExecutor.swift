@@ -1,6 +1,7 @@
 import Allowance
 import Catalogue
 import Edge
+import Indexes
 import Library
 import Logging
 import Membership
@@ -52,6 +53,8 @@ struct ActionExecutor: Sendable {
             call(id, request, to: cards[member] ?? statementVerifier.card(of: member))
         case .answer(let id, let answer):
             peerRequests.deliver(answer, to: id)
+        case .askVersion(let member):
+            askVersion(of: member)
         case .prove(let member):
             prove(member)
         case .sign(let draft):
@@ -158,10 +161,22 @@ struct ActionExecutor: Sendable {
     private func prove(_ member: NodeID) {
         guard let card = statementVerifier.card(of: member) else { return inbox.post(.proved(member, .untried)) }
         Task { [client, inbox, memberURLs] in
-            let (outcome, secure, further) = await client.proveWithURLs(card) { inbox.post(.connected(member)) }
-            inbox.post(.proved(member, outcome))
-            guard outcome == .answered else { return }
-            await memberURLs.follow(secure: secure, further: further, of: card)
+            let proof = await client.proveWithURLs(card) { inbox.post(.connected(member)) }
+            guard proof.outcome == .answered else { return inbox.post(.proved(member, proof.outcome)) }
+            inbox.post(proof.statesVersion ? .proved(member, .answered) : .provedWithoutVersion(member))
+            await memberURLs.follow(secure: proof.secure, further: proof.further, of: card)
+        }
+    }
+
+    /// The request changes nothing, and is answered even without allowance for messages. Readers may be waiting for it.
+    private func askVersion(of member: NodeID) {
+        guard let card = statementVerifier.card(of: member) else { return inbox.post(.askedVersion(member, .untried)) }
+        Task { [client, inbox] in
+            let request = VaultRequest.versions(withReferrals: false, withEarlier: false)
+            switch await client.ask(request, of: member, at: card.url, within: .seconds(2), isEssential: true) {
+            case .success: inbox.post(.askedVersion(member, nil))
+            case .failure(let failure): inbox.post(.askedVersion(member, failure))
+            }
         }
     }
 

@@ -14,13 +14,10 @@ final class CallBatcher: Sendable {
     private struct Line {
         var rate = TokenBucket()
         var waiting: [Call] = []
-        var refusesBatches = false
     }
 
-    /// A member has another card after each start, and so after an update.
     private struct Receiver: Hashable {
         let node: NodeID
-        let version: UInt64
         let url: String
     }
 
@@ -41,15 +38,13 @@ final class CallBatcher: Sendable {
     }
 
     func call(_ id: CallID, _ request: PeerRequest, to card: ContactCard) {
-        let receiver = Receiver(node: card.nodeID, version: card.version, url: card.url)
+        let receiver = Receiver(node: card.nodeID, url: card.url)
         lines.withLock { lines in
             if lines.count > Self.lineLimit { lines = lines.filter { !$0.value.waiting.isEmpty } }
             let isBusy =
                 !lines[receiver, default: Line()].rate.spend(Self.unhurried, at: clock.now)
                 || lines[receiver]?.waiting.isEmpty == false
-            guard isBusy, case .catalogue(let question) = request, question.fitsBatch,
-                lines[receiver]?.refusesBatches == false
-            else {
+            guard isBusy, case .catalogue(let question) = request, question.fitsBatch else {
                 return sendAlone(id, request, to: card, isBusy: isBusy)
             }
             lines[receiver]?.waiting.append((id, question))
@@ -81,11 +76,11 @@ final class CallBatcher: Sendable {
                     return room > 0
                 })
             rest.removeFirst(batch.count)
-            Task { await send(batch: batch, to: receiver, card) }
+            Task { await send(batch: batch, to: card) }
         }
     }
 
-    private func send(batch: [Call], to receiver: Receiver, _ card: ContactCard) async {
+    private func send(batch: [Call], to card: ContactCard) async {
         switch await send(.batch(batch.map(\.request)), card) {
         case .success(let answer):
             guard case .batch(let answers) = answer.value, answers.count == batch.count else { break }
@@ -93,10 +88,8 @@ final class CallBatcher: Sendable {
                 end(call.id, with: .success(answer.part { _ in .catalogue(reply) }))
             }
             return
-        case .failure(.olderNode), .failure(.refused(status: 404)):
-            lines.withLock { $0[receiver]?.refusesBatches = true }
         // One invalid statement must not fail the other requests.
-        case .failure(.refused(status: 403)), .failure(.malformed): break
+        case .failure(.refused(status: 403)), .failure(.malformed), .failure(.olderNode): break
         case .failure(let failure):
             for call in batch { end(call.id, with: .failure(failure)) }
             return

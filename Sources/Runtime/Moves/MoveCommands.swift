@@ -111,9 +111,8 @@ struct MoveCommands: MoveOperations {
             }
             switch await follower.ask([member], among: membership)[0] {
             case .success(let answer): (mayFound, follows) = (answer.mayFound, answer.follows)
-            case .failure(let failure):
-                let reason = failure == .olderNode ? "is older than version 0.4" : "does not answer now"
-                throw AdminError(.conflict, "“\(founder.shown)” \(reason), so it cannot become the founder.")
+            case .failure:
+                throw AdminError(.conflict, "“\(founder.shown)” does not answer now, so it cannot become the founder.")
             }
         }
         guard mayFound else {
@@ -188,7 +187,7 @@ struct MoveCommands: MoveOperations {
             let outlook: MoveReport.Member.Outlook =
                 switch result {
                 case .success(let answer): answer.follows ? .follows : .decidesAlone
-                case .failure(let failure): failure == .olderNode ? .tooOld : .away
+                case .failure: .away
                 }
             return MoveReport.Member(NodeReference(member), outlook)
         }.sorted { $0.node.shown < $1.node.shown }

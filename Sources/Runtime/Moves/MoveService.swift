@@ -131,9 +131,6 @@ struct MoveService: Service {
         guard !untold.isEmpty else { return }
         let arrivals = Arrivals(joiner.statementVerifier.certificates.filter { circle.contains($0.subject) })
         let results = await untold.mapConcurrently { await client.ask(arrivals, of: $0.card.value) }
-        for (member, result) in zip(untold, results) {
-            if case .failure(let failure) = result, failure != .olderNode { continue }
-            progress.told.insert(member.id)
-        }
+        for case (let member, .success) in zip(untold, results) { progress.told.insert(member.id) }
     }
 }

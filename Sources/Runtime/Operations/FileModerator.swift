@@ -95,12 +95,8 @@ extension ReportRecipientView.Outcome {
         self =
             switch result {
             case .success: .told
-            // Older nodes do not know this kind of request.
-            case .failure(.olderNode): .outdated
             case .failure(.refused(status: 429)): .refused
-            case .failure(.refused), .failure(.untried), .failure(.unreachable), .failure(.timedOut),
-                .failure(.malformed):
-                .unreached
+            case .failure: .unreached
             }
     }
 }

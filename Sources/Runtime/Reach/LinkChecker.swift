@@ -27,7 +27,7 @@ final class LinkChecker: LinkCheckBackend {
         guard let card = verifier.card(of: member), admit(member, at: clock.now) else {
             throw HTTPError(.tooManyRequests, "This node has made enough checks for now; ask another one.")
         }
-        let (outcome, secure, further) = await client.proveWithURLs(card)
+        let (outcome, secure, further, _) = await client.proveWithURLs(card)
         let all = Set([card.url, secure ?? card.url] + further)
         let trials = await withTaskGroup(of: LinkCheck.Trial?.self) { group in
             for url in all {

@@ -40,7 +40,7 @@ final class MemberURLs: Sendable {
     func doubt(_ card: ContactCard) async {
         let now = SystemClock.wallTime
         guard checks.withLock({ $0[card.nodeID]?.values.contains { now - $0.at > Self.shortestLifetime } }) == true,
-            case (.answered, let secure, let further) = await client.proveWithURLs(card)
+            case (.answered, let secure, let further, _) = await client.proveWithURLs(card)
         else { return }
         checks.withLock { $0[card.nodeID] = nil }
         await follow(secure: secure, further: further, of: card)

@@ -107,17 +107,12 @@ struct FileBudgetService: Service {
 
     private func deliver(_ count: BudgetCount, to node: NodeID) async {
         var (count, outcome) = (count, FileBudgets.Delivery.failed)
-        let isOwn = count.terms?.publisher == identity.nodeID
-        if isOwn {
+        if count.terms?.publisher == identity.nodeID {
             count.terms?.signedAt = SystemClock.wallTime
             count.terms = count.terms.map { identity.sign($0).value }
         }
         if let card = await inbox.ask({ $0.membership[node]?.card.value }) ?? nil {
-            var result = await client.ask(count, of: card)
-            // Version 0.3.0 cannot read the terms.
-            if isOwn, case .failure(.olderNode) = result {
-                result = await client.ask(count.plain, of: card)
-            }
+            let result = await client.ask(count, of: card)
             if case .success = result { outcome = .accepted }
             if case .failure(.refused(status: 409)) = result { outcome = .unknown }
         }

@@ -30,11 +30,7 @@ struct WebsiteService: Service {
                 let memberURL = await inbox.ask { $0.membership[publisher]?.card.value.url } ?? nil
                 guard let url = memberURL ?? supported[publisher].flatMap({ $0.isPartner ? $0.address.url : nil })
                 else { return false }
-                var result = await client.ask(report, of: publisher, at: url)
-                if case .failure(.olderNode) = result, let plain = report.withoutSpeeds {
-                    result = await client.ask(plain, of: publisher, at: url)
-                }
-                return (try? result.get()) != nil
+                return (try? await client.ask(report, of: publisher, at: url).get()) != nil
             }
         }
         await website.stop()

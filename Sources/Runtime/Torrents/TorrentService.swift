@@ -99,9 +99,8 @@ final class TorrentService: TorrentSource {
             let task = Task {
                 let holder = await ask(question)
                 let isFinal =
-                    holder.map {
-                        $0.status?.isOn != true || $0.status?.hashes != nil || question.torrent.file.isPrivate
-                    } ?? false
+                    holder.map { !$0.status.isOn || $0.status.hashes != nil || question.torrent.file.isPrivate }
+                    ?? false
                 if !isFinal { self.answers.withLock { $0[question]?.until = clock.now + Self.shortMemory } }
                 return holder
             }
@@ -114,12 +113,8 @@ final class TorrentService: TorrentSource {
         let proven = await inbox.ask {
             $0.routingNode(question.node)?.isProven == true ? $0.membership[question.node]?.card.value : nil
         }
-        guard let card = proven ?? nil else { return nil }
-        let status: SeedingStatus?
-        switch await client.ask(question.torrent, of: card) {
-        case .success(let answer): status = answer
-        case .failure(.olderNode), .failure(.malformed): status = nil
-        case .failure: return nil
+        guard let card = proven ?? nil, let status = try? await client.ask(question.torrent, of: card).get() else {
+            return nil
         }
         return TorrentHolder(
             node: question.node, url: card.url, addresses: card.endpoints.map(\.address), status: status)

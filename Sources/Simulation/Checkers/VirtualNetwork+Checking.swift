@@ -41,7 +41,7 @@ extension VirtualNetwork {
             checkOffer(of: file.id, at: run)
             judge(.restrictedFiles, at: run.node, checkers.audiences.check(knowing: file.id, nodes[run.node].id))
         case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .reopen, .readHolderLists, .fetch,
-            .complete, .endPeriod,
+            .complete, .endPeriod, .askVersion,
             .proveBlock, .audit, .sample, .changeLimits, .resolved, .left, .commandEnded, .notice:
             break
         }

@@ -21,7 +21,7 @@ extension VirtualNetwork {
             let isLive = subject.map { nodes[$0].isUp && canReach($0, from: run.node) } ?? false
             measures.noteFailureVote(vote, isLive: isLive, at: now)
         case .persist, .send, .call, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .fetch,
-            .complete,
+            .complete, .askVersion,
             .discard,
             .proveBlock, .audit, .sample, .extend, .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left,
             .commandEnded, .notice:

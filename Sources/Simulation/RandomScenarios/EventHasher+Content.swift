@@ -32,6 +32,7 @@ extension WireWriter {
             write(request)
         case .answer(let id, let answer): tag(4, id.number) { $0.write(answer) }
         case .prove(let member): tag(5, member.short.word)
+        case .askVersion(let member): tag(70, member.short.word)
         case .sign(let draft): tag(6) { $0.write(draft) }
         case .learn(let card): tag(7) { $0.write(card.value) }
         case .ban(let nodes):
@@ -251,6 +252,8 @@ extension WireWriter {
         case .answered(let call, let answer): tag(12, call.number) { $0.write(answer.value) }
         case .failed(let call, let failure): tag(13, call.number) { $0.write(told: failure) }
         case .connected: preconditionFailure("simulated servers answer as soon as they are reached")
+        case .provedWithoutVersion(let member): tag(70, member.short.word)
+        case .askedVersion(let member, let failure): tag(71, member.short.word) { $0.write(failure == nil) }
         case .proved(let member, let outcome): tag(14, member.short.word) { $0.write(outcome.rawValue) }
         case .signed(let draft): tag(15) { $0.write(draft.value) }
         case .admitted(let card, let news, let certificates):

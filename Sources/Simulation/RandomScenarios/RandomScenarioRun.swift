@@ -30,10 +30,6 @@ struct RandomScenarioRun {
         // In a third of the scenarios, nodes restart as if they had many files.
         if world.seed % 3 == 0 { network.conditions.catalogueLimits.announcedAgain = 1 }
         for machine in world.topology.nodes { network.create(machine) }
-        // In a quarter of the scenarios, half of the nodes run an older version of Potluck.
-        for index in network.nodes.indices where world.seed % 4 == 0 && index % 2 == 1 {
-            network.nodes[index].exchangesStatements = false
-        }
         network.introduceAll()
         for index in network.nodes.indices { network.start(index) }
         for fault in world.topology.faults { network.schedule(fault) }

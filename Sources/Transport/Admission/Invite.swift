@@ -9,7 +9,7 @@ public import Primitives
 /// key to prove that it has the invite. The inviter stores only the public key, so a stolen database contains no usable
 /// invites.
 public struct Invite: Hashable, Sendable {
-    /// The numbers are part of the token. Nodes before version 0.4 can read only invites for members.
+    /// The numbers are part of the token.
     public enum Purpose: UInt8, Sendable {
         case member
         /// For a member too, which may bring its whole network along.

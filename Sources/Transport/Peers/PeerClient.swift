@@ -15,8 +15,7 @@ public struct PeerClient: Sendable {
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
     public var httpClient: HTTPClient
-    /// If set, members' files come over its connections. A holder of version 0.3.0 or older charges the packets that a file
-    /// has lost to the next answer on the same connection, and so to its small allowance for messages.
+    /// If set, files come over its connections, so that they delay no messages.
     public var fileClient: HTTPClient?
     /// False for a command that makes a node, and counts its requests in the node's first ledger.
     public var paysForRequests = true
@@ -121,10 +120,11 @@ public struct PeerClient: Sendable {
         await prove(card.nodeID, claiming: card.url, at: card.url).outcome
     }
 
-    /// Like `prove`, but also returns the other URLs that the member claims to have. These are not checked yet.
+    /// Like `prove`, but also returns the other URLs that the member claims to have, which are not checked yet, and
+    /// whether it has stated its version.
     /// - Parameter connected: called when the server has accepted the connection.
     public func proveWithURLs(_ card: ContactCard, connected: (@Sendable () -> Void)? = nil) async -> (
-        outcome: DialBackResult.Outcome, secure: String?, further: [String]
+        outcome: DialBackResult.Outcome, secure: String?, further: [String], statesVersion: Bool
     ) {
         let (outcome, head) = await prove(card.nodeID, claiming: card.url, at: card.url, connected: connected)
         func urls(in field: String) -> [String] {
@@ -135,7 +135,7 @@ public struct PeerClient: Sendable {
         }
         return (
             outcome, urls(in: PeerProtocol.secureURLField).first { $0.hasPrefix("https://") },
-            urls(in: PeerProtocol.furtherURLsField)
+            urls(in: PeerProtocol.furtherURLsField), head?.fields.value(of: PeerProtocol.versionField) != nil
         )
     }
 

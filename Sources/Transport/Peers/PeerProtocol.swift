@@ -15,11 +15,12 @@ public enum PeerProtocol {
     public static let secureURLField = "potluck-secure-url"
     /// The same for its URLs with other ports or address families, separated by spaces.
     public static let furtherURLsField = "potluck-further-urls"
+    /// The field with which a node states its version of Potluck, with the same proof. Version 0.5.0 does not send it.
+    static let versionField = "potluck-version"
     /// Two hosts with two ports and two schemes, less the URL on the card.
     static let furtherURLLimit = 7
     /// The field with which a node marks its answer to an announcement while it refuses other requests for lack of
-    /// allowance. It counts like the status 503. That status itself would make a node of version 0.3.0 hold back its
-    /// next announcements for up to ten minutes, withdrawals included.
+    /// allowance. It counts like the status 503. The node has acted on the announcement all the same.
     public static let exhaustedField = "potluck-exhausted"
     /// The longest refusal that is shown, in bytes.
     static let refusalLimit = 500
@@ -40,7 +41,7 @@ public enum PeerProtocol {
 
     /// The path from which members download a file's bytes. The FileID identifies the file. The file's name is left
     /// out, because a proxy may encode it differently. A changed name would invalidate the signature, which covers the
-    /// path. Older nodes expect a name, so a fixed word takes its place.
+    /// path. A fixed word takes its place.
     public static func path(of file: FileID) -> String { path(of: file, name: "copy") }
 
     /// Reads a request from the body of a POST. Its kind must match the name in the path.

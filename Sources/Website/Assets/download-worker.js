@@ -225,7 +225,7 @@
                 for (let round = 1; round <= REQUESTS_PER_HOLDER; round++) {
                     for (const holder of ready) if (holder.transfers.size < round) this.ask(holder);
                 }
-                // New holders come, and the links of older nodes hold only for a minute.
+                // New holders come.
                 if (Date.now() - this.listedAt > 45000) this.begin(this.listHolders());
                 this.tell(ready.length > 0 ? "fetching" : "waiting");
                 await Promise.race([...this.jobs, pause(REVIEW_MILLISECONDS)]);

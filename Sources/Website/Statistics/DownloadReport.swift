@@ -17,13 +17,6 @@ public struct DownloadReport: Equatable, Sendable {
 
     var counts: [DownloadCount]
 
-    /// The report for a publisher before version 0.4, which refuses one with speeds; nil if this one has none.
-    public var withoutSpeeds: DownloadReport? {
-        guard hasSpeeds else { return nil }
-        return DownloadReport(
-            counts: counts.map { DownloadCount(file: $0.file, day: $0.day, country: $0.country, totals: $0.totals) })
-    }
-
     private var hasSpeeds: Bool { counts.contains { !$0.speeds.isEmpty } }
 }
 
@@ -71,7 +64,7 @@ extension DownloadReport: WireCodable {
 /// pause doubles, so that a popular file does not cost its publisher much allowance.
 struct ReportSchedule {
     static let longestPause = Duration.seconds(3 * 3600)
-    /// The longest pause for a publisher that does not take reports. It may be away, or run an older version.
+    /// The longest pause for a publisher that does not take reports. It may be away.
     static let longestPauseAfterFailure = Duration.seconds(86_400)
 
     private let shortestPause: Duration

@@ -13,6 +13,8 @@ struct DaemonClient: Sendable {
     let option: String
     /// False for a command that has the remark on mirrors' copies in its own output.
     var tellsOfMirrors = true
+    /// False for the command that restarts a node of another version.
+    var comparesVersions = true
     private let socket: String
     private let httpClient: HTTPClient
     /// How long a command waits for a node that is starting, or starting again.
@@ -26,6 +28,8 @@ struct DaemonClient: Sendable {
     static let joinTimeLimit = Duration.seconds(120)
 
     private static let hasWarned = Atomic(false)
+    private static let hasToldOfVersion = Atomic(false)
+    private static let hasSeenOwnVersion = Atomic(false)
 
     init(dataDirectory: String, option: String, patience: Duration = .seconds(10)) throws {
         self.patience = patience
@@ -57,6 +61,7 @@ struct DaemonClient: Sendable {
         request.fields.append(HeaderField(name: "Content-Type", value: "application/json"))
         request.body = Array(try JSONEncoder().encode(question))
         request.timeLimit = timeLimit
+        try await requireOwnVersion()
         return try await value(of: send(request))
     }
 
@@ -69,6 +74,7 @@ struct DaemonClient: Sendable {
     ) async throws -> PostedView {
         let parameters = postingOptions.merging(["name": source.name, "type": source.mediaType]) { _, own in own }
         let path = isPrivate ? AdminAPI.Path.privatePosts : AdminAPI.Path.posts
+        try await requireOwnVersion()
         try await waitWhileStarting()
         return try await value(
             of: httpClient.upload(
@@ -82,14 +88,13 @@ struct DaemonClient: Sendable {
         var request = request("POST", AdminAPI.Path.postBatches, postingOptions)
         request.body = try FileSender.body(of: files)
         request.timeLimit = nil
+        try await requireOwnVersion()
         let answer = try await send(request)
         return answer.status == 200 ? try value(of: answer) as [PostedView] : nil
     }
 
-    /// A node of an older version cannot search, and lists all its files.
     func files(matching search: FileSearch) async throws -> [FileView] {
-        if let found: [FileView] = try? await tell(AdminAPI.Path.fileSearch, search) { return found }
-        return try await ask(AdminAPI.Path.files)
+        try await tell(AdminAPI.Path.fileSearch, search)
     }
 
     /// Whether the files fit if those are stored already whose lengths the node knows. Only their bytes can show that.
@@ -124,7 +129,7 @@ struct DaemonClient: Sendable {
         return try await files(matching: FileSearch(names: found.map(\.name) + texts, ids: ids))
     }
 
-    /// Prints an answer while it arrives. Returns false, and prints nothing, if the node does not know the path.
+    /// Prints an answer while it arrives. Returns false, and prints nothing, if the node refuses the request.
     func print(_ path: String) async throws -> Bool {
         var request = request("GET", path)
         request.timeLimit = nil
@@ -136,6 +141,30 @@ struct DaemonClient: Sendable {
         } catch {
             throw complaint(about: error)
         }
+    }
+
+    // MARK: Versions
+
+    /// A node of another version may ignore a part of a request, and so do something else than was asked. Commands only
+    /// read from such a node.
+    private func requireOwnVersion() async throws {
+        guard comparesVersions, !Self.hasSeenOwnVersion.load(ordering: .relaxed) else { return }
+        // Even the refusal of a path has the version.
+        if let difference = difference(to: try head(of: await send(request("GET", "/v1")))) {
+            throw CommandError(difference)
+        }
+    }
+
+    /// Says what to do if the node has another version than this command.
+    private func difference(to head: EmptyAnswer) -> String? {
+        guard head.software != PotluckVersion.version else {
+            Self.hasSeenOwnVersion.store(true, ordering: .relaxed)
+            return nil
+        }
+        return
+            "The node in \(dataDirectory) runs \(head.software.map { "Potluck \($0.printable)" } ?? "another version"), and "
+            + "this command is Potluck \(PotluckVersion.version); use `\(program) restart\(option)` after an update, or the "
+            + "command of the node's version."
     }
 
     // MARK: One exchange
@@ -175,21 +204,24 @@ struct DaemonClient: Sendable {
         }
     }
 
-    /// The value in an answer. Throws if the node refused the request, or uses another version of the API than this
-    /// command.
-    private func value<Value: Codable & Sendable>(of answer: HTTPClientResponse) throws -> Value {
-        let data = Data(answer.body)
-        guard let head = try? JSONDecoder().decode(EmptyAnswer.self, from: data) else {
+    private func head(of answer: HTTPClientResponse) throws -> EmptyAnswer {
+        guard let head = try? JSONDecoder().decode(EmptyAnswer.self, from: Data(answer.body)) else {
             throw CommandError(
                 "The program that answers at \(socket) is not a Potluck node; stop it, and start the node with `\(program) "
                     + "run\(option)`.")
         }
-        guard head.api == AdminAPI.version else {
-            let daemon = head.software.map { " \($0)" } ?? ", another version"
-            throw CommandError(
-                "The node in \(dataDirectory) is Potluck\(daemon) (interface \(head.api)), and this command is Potluck "
-                    + "\(PotluckVersion.version) (interface \(AdminAPI.version)); use the command of the node's version, or restart "
-                    + "the node with this version.")
+        return head
+    }
+
+    /// The value in an answer. Throws if the node refused the request, or uses another version of the API than this
+    /// command.
+    private func value<Value: Codable & Sendable>(of answer: HTTPClientResponse) throws -> Value {
+        let (data, head) = (Data(answer.body), try head(of: answer))
+        if let difference = difference(to: head) {
+            guard head.api == AdminAPI.version else { throw CommandError(difference) }
+            if comparesVersions, !Self.hasToldOfVersion.exchange(true, ordering: .relaxed) {
+                Terminal.remark(difference)
+            }
         }
         if let error = head.error { throw CommandError(DataOption.adding(option, to: error)) }
         if let warning = answer.head.fields.first(where: { $0.name.lowercased() == AdminAPI.warningField.lowercased() }
@@ -271,6 +303,7 @@ extension DaemonClient: TreeReceiver {
     }
 
     func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID] {
+        try await requireOwnVersion()
         try await waitWhileStarting()
         return try await value(
             of: httpClient.upload(file, as: source, request("POST", AdminAPI.Path.treeFiles, parameters), or: complaint)
@@ -282,6 +315,7 @@ extension DaemonClient: TreeReceiver {
     {
         var request = request("POST", path, parameters)
         (request.body, request.timeLimit) = (body, nil)
+        try await requireOwnVersion()
         return try await value(of: send(request))
     }
 }

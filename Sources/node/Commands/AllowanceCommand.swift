@@ -118,10 +118,8 @@ struct AllowanceCommand: AsyncParsableCommand {
         guard !changes.isEmpty else {
             let daemon = try commonOptions.data.daemon()
             try show(try await daemon.ask(AdminAPI.Path.allowance))
-            // An older node has no such figures.
-            guard !commonOptions.json,
-                let days: ExchangeView = try? await daemon.ask(AdminAPI.Path.exchange, ["by": "day"])
-            else { return }
+            guard !commonOptions.json else { return }
+            let days: ExchangeView = try await daemon.ask(AdminAPI.Path.exchange, ["by": "day"])
             Terminal.print("")
             return Terminal.print(days.chart)
         }
@@ -129,13 +127,6 @@ struct AllowanceCommand: AsyncParsableCommand {
         guard LocalNode.exists(in: data), !LocalNode.isRunning(in: data) else {
             let daemon = try commonOptions.data.daemon()
             let before: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
-            let tooOld = CommandError(
-                "The running node is too old for this change; use `\(program) restart\(option)` first.")
-            if before.counts == nil,
-                [periodStarts, timeZone, counts, accrues, interface, spent].contains(where: { $0 != nil })
-            {
-                throw tooOld
-            }
             let status: StatusView? = providerShows == nil ? nil : try await daemon.ask(AdminAPI.Path.status)
             var view: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, changes)
             let notes = view.notes ?? []
@@ -143,7 +134,6 @@ struct AllowanceCommand: AsyncParsableCommand {
                 try await daemon.waitForStart(after: status)
                 view = try await daemon.ask(AdminAPI.Path.allowance)
             }
-            if providerShows != nil, view.outlook?.providerShowedAt == nil { throw tooOld }
             view.notes = notes + [remark(before.limits, view.limits, option)].compactMap(\.self)
             return try show(view)
         }

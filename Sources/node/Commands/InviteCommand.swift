@@ -79,7 +79,7 @@ struct InviteCommand: AsyncParsableCommand {
                     ? ("serve the public files of \(account ?? "this node")", "join --support") : ("join", "join")
             Terminal.remark(
                 "This invite lets \(nodes) \(what) until \(HumanReadable.time(invite.expires)), with `\(program) \(command) <invite>`."
-                    + (purpose == nil ? "" : " It needs version 0.4 or later."))
+            )
             if supporter { Terminal.remark(SupportTerms.risk) }
         }
     }

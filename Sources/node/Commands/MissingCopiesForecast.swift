@@ -70,6 +70,7 @@ enum MissingCopiesForecast: Equatable {
                 { $0.obstacle == .unreached }, "cannot be reached at its URL (`\(program) status` there says why)",
                 "cannot be reached at their URLs (`\(program) status` there says why)"
             ),
+            ({ $0.obstacle == .outdated }, "needs an update of Potluck", "need an update of Potluck"),
             (
                 { $0.obstacle == .declined },
                 "declined it because its operator refuses it \(rules), and is asked again within ten minutes",

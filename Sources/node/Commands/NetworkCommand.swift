@@ -17,8 +17,7 @@ struct NetworkCommand: AsyncParsableCommand {
             With --founder, the founder hands over to a member. If the founder has left or has been away for 30 days, a deputy \
             takes over by naming itself, or the members vote, each with this command.
 
-            Both first say what will change. Members follow by themselves, unless they have "followBans: no" or are older than \
-            version 0.4.
+            Both first say what will change. Members follow by themselves, unless they have "followBans: no".
 
             Examples:
               \(program) network

@@ -50,8 +50,7 @@ struct PostCommand: AsyncParsableCommand {
             An ordinary link is no secret: members see it, and whoever has the same file can work it out. The link to a \
             private file contains a key that only your node knows. A web server in front of a node logs the whole link, \
             unless its configuration is from `\(program) web-server`. To end the link, post the same file with --private --replace: you get a new link with the same list, \
-            expiry and budget, and other nodes make new copies. Nodes with an older version of Potluck can neither \
-            hold private files nor lead readers to them.
+            expiry and budget, and other nodes make new copies.
 
             Examples:
               \(program) post holiday.mp4

@@ -57,7 +57,7 @@ struct ReportCommand: AsyncParsableCommand {
     /// Which nodes have not received the report, and why. Empty if all have.
     static func failures(_ report: SentReportView) -> String {
         let reasons: [(ReportRecipientView.Outcome, String)] = [
-            (.unreached, "could not be reached"), (.outdated, "cannot receive reports without an update"),
+            (.unreached, "could not be reached"),
             (.refused, "will not take another report from this node today"),
         ]
         let failures = reasons.compactMap { outcome, reason -> String? in

@@ -16,7 +16,8 @@ struct RestartCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     func run() async throws {
-        let daemon = try data.daemon()
+        var daemon = try data.daemon()
+        daemon.comparesVersions = false
         let before: StatusView = try await daemon.tell(AdminAPI.Path.restart, EmptyRequest())
         try await daemon.waitForStart(after: before)
         Terminal.remark("The node has started again.")

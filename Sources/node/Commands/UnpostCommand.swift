@@ -94,12 +94,6 @@ struct UnpostCommand: AsyncParsableCommand {
             var claims: [ClaimView]?
             if only || path != nil || Terminal.canAsk, known.contains(where: { $0.id == file && $0.isPostedHere }) {
                 claims = try await (daemon.ask("\(AdminAPI.Path.files)/\(file)") as FileDetailView).claims
-                // An older node would ignore the limits of the request.
-                guard claims != nil || !only && text == resolved else {
-                    throw CommandError(
-                        "The running node cannot end single names of this file; update it with `\(program) restart`, or give the file's link."
-                    )
-                }
             }
             // Of a path on this machine, only the file's name counts. A mistyped account must not pass for such a path.
             if text == resolved, let claims {
@@ -131,9 +125,8 @@ struct UnpostCommand: AsyncParsableCommand {
                     + "unless the same content has another name here."
             )
         }
-        // An older node has no mirrors.
-        let mirrors: [MirrorView]? = try? await daemon.ask(AdminAPI.Path.mirrors)
-        if !commonOptions.json, let remark = mirrors?.map(\.mirror).remark(onWithdrawing: ["\(folder)"]) {
+        let mirrors: [MirrorView] = try await daemon.ask(AdminAPI.Path.mirrors)
+        if !commonOptions.json, let remark = mirrors.map(\.mirror).remark(onWithdrawing: ["\(folder)"]) {
             Terminal.print(remark)
         }
         if view.isHeld == true { Terminal.remark(Self.heldRemark) }

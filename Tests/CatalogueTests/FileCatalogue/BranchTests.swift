@@ -16,13 +16,13 @@ import Testing
         return bench
     }
 
-    @Test func `one member never runs all trackers of a file, and the trackers that older nodes choose stay`() {
+    @Test func `one member never runs all trackers of a file, and the three that rank highest stay`() {
         let members: [UInt64] = [0, 2] + Array(10...19)
-        let (bench, older) = (bench(own: 1, members: members), bench(own: 1, members: members, withTree: false))
+        let (bench, flat) = (bench(own: 1, members: members), bench(own: 1, members: members, withTree: false))
         var captured = 0
         for seed in 1...200 as ClosedRange<UInt64> {
             let file = Sample.manifest(length: .mebibytes(1), publisher: Sample.node(2), seed: seed).file
-            let (trackers, before) = (bench.catalogue.trackers(of: file), older.catalogue.trackers(of: file))
+            let (trackers, before) = (bench.catalogue.trackers(of: file), flat.catalogue.trackers(of: file))
             let wasCaptured = before.allSatisfy(identities.contains)
             if wasCaptured { captured += 1 }
             #expect(trackers.starts(with: before) && trackers.count == (wasCaptured ? 4 : 3))

@@ -22,19 +22,9 @@ import Testing
         #expect(isFirst(0) { _ in })
         #expect(!isFirst(1) { _ in })
         #expect(isFirst(1) { $0.isUnproven = true })
+        #expect(isFirst(1) { $0.isOutdated = true })
         #expect(isFirst(1) { $0.isAlive = false })
         #expect(!isFirst(2) { $0.isUnproven = true })
-    }
-
-    @Test func `who is too old for private files is passed over as their tracker, and tracks all others`() {
-        let secret = Sample.manifest(length: .mebibytes(1), publisher: Sample.node(50), key: Sample.key(1))
-        let order = ranked(0..<10, for: secret)
-        var table = table(own: order[1], order.map { Sample.facts($0) })
-        table.noteOlderVersion(order[0])
-        #expect(table.isFirstTracker(of: secret.file))
-        #expect(table.trackers(of: secret.file) == Array(order[1...3]))
-        #expect(table.trackers(of: secret.file, among: .named(Array(order[0...1]))) == [order[1]])
-        #expect(table.trackers(of: manifest.file) == Array(ranked(0..<10, for: manifest).prefix(3)))
     }
 
     @Test func `facts are found again, levels as statuses tell them`() {

@@ -62,13 +62,10 @@ import Testing
         #expect(bench.answer(.confirm([manifest.file]), from: friends[0]) == .confirmed([], [], unknown: []))
     }
 
-    @Test func `is passed on to its trackers by a member that an older node took for one`() {
+    @Test func `is offered to nobody, and soon forgotten, by a member that is told of it by mistake`() {
         let manifest = manifest()
         var bench = bench(own: others[0])
-        let told = calls(bench.announce(manifest.posting, by: publisher)).filter { $0.request.name == "announce" }
-        let trackers = bench.catalogue.trackers(of: manifest.file).filter { $0 != publisher }
-        #expect(Set(told.map(\.to)) == Set(trackers) && !trackers.isEmpty)
-        #expect(told.allSatisfy { if case .announce(_, [manifest.posting], _) = $0.request { true } else { false } })
+        bench.announce(manifest.posting, by: publisher)
         #expect(bench.wait(.seconds(7_200)).offers.isEmpty)
         #expect(bench.catalogue.route(of: manifest.file) == nil)
     }

@@ -55,7 +55,7 @@ class Scene:
     def machine(self, program: str, member: Member, path: Path, _: int) -> Machine:
         kind = partial(Website, server=Nginx, is_told=True) if member.has_nginx else Machine
         machine = kind(
-            Release.V0_3.program() if member.is_released else program, member, path, self.internet, self.authority
+            Release.V0_5.program() if member.is_released else program, member, path, self.internet, self.authority
         )
         set_line(machine, member.line)
         return machine
@@ -117,8 +117,8 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     for name in PARTS:
         title, step = STEPS[name]
         figures.title(f"Lines: {title}")
-        if name == "released" and not Release.V0_3.exists():
-            figures.note(f"skipped: {Release.V0_3.archive} is missing")
+        if name == "released" and not Release.V0_5.exists():
+            figures.note(f"skipped: {Release.V0_5.archive} is missing")
             continue
         with ExitStack() as stack:
             step(Scene(program, folder, name, figures, stack))

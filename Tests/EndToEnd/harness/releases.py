@@ -10,7 +10,6 @@ from .network import ROOT
 
 
 class Release(enum.Enum):
-    V0_2 = "6de69eaa"
     V0_3 = "8e25bc46"
     V0_4 = "00f89fc2"
     V0_5 = "90eb9d10"

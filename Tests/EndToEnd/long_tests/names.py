@@ -11,7 +11,6 @@ from harness.authorities import Authority
 from harness.figures import Broken, Figures, seconds
 from harness.lan import Host, Lan
 from harness.network import Folder, Node, Plan, until
-from harness.releases import Release
 from harness.source_scene import write
 from harness.tools import output
 from harness.tree_scene import recipe
@@ -20,7 +19,7 @@ from tests import recovery
 LONG = False
 NAME = "cdn.friends.example"
 SITE = f"https://{NAME}"
-MEMBERS = ("anna", "ben", "carl", "dora", "olga")
+MEMBERS = ("anna", "ben", "carl", "dora")
 TIMEOUT = 90
 # For so long after its last answer, nodes send readers to a holder that is not busy without asking it again.
 TRUSTED_SECONDS = 10
@@ -66,10 +65,10 @@ class Member(Node):
 class World:
     def __init__(self, program: str, folder: Path, stack: ExitStack) -> None:
         self.folder, self.authority = folder, Authority(folder)
-        self.lan = stack.enter_context(Lan(folder, *MEMBERS, domain="example", shared={NAME: MEMBERS[:4]}))
-        *self.nodes, self.old = [Member(program, host, self) for host in self.lan.hosts]
+        self.lan = stack.enter_context(Lan(folder, *MEMBERS, domain="example", shared={NAME: MEMBERS}))
+        self.nodes = [Member(program, host, self) for host in self.lan.hosts]
         (folder / "potluck").symlink_to(program)
-        for node in *self.nodes, self.old:
+        for node in self.nodes:
             stack.callback(node.stop)
         for node in self.nodes:
             node.begin(None if node is self.nodes[0] else self.nodes[0])
@@ -93,7 +92,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     with ExitStack() as stack:
         world = World(program, folder.path, stack)
         stack.callback(world.run, "gpgconf --kill gpg-agent")
-        for part in (large_tree,) if LONG else (publishing, second_publisher, blocked_member, released_member, publisher_dies, ban, leaving):
+        for part in (large_tree,) if LONG else (publishing, second_publisher, blocked_member, publisher_dies, ban, leaving):
             figures.title((part.__doc__ or "").rstrip("."))
             part(world, figures)
 
@@ -154,26 +153,6 @@ def blocked_member(world: World, figures: Figures) -> None:
     until(TIMEOUT, lambda: "have not reached" not in anna.succeed("status"), "`status` no longer names it")
 
 
-def released_member(world: World, figures: Figures) -> None:
-    """A node of version 0.3.0 joins, and is in the DNS for a while."""
-    anna, old = world.nodes[0], world.old
-    if not Release.V0_3.exists():
-        return figures.note(f"There is no {Release.V0_3.archive}.")
-    old.program = Release.V0_3.program()
-    old.begin(anna)
-
-    def link() -> str:
-        anna.succeed("status")
-        return str(anna.ask("source", "list")[0]["link"])
-
-    world.lan.share_name(NAME, *MEMBERS)
-    until(TIMEOUT, lambda: not link().startswith(SITE), "new links have the node's own address")
-    figures.expect("`status` names it", "olga cannot answer" in anna.succeed("status"), True)
-    figures.expect("the members that it sees", old.ask("status")["members"]["alive"], 4)
-    world.lan.share_name(NAME, *MEMBERS[:4])
-    until(TIMEOUT, lambda: link().startswith(SITE), "new links have the network's name again")
-
-
 def publisher_dies(world: World, figures: Figures) -> None:
     """The publisher is killed, and its disk is erased."""
     (anna, *others), folder = world.nodes, world.folder
@@ -200,7 +179,7 @@ def publisher_dies(world: World, figures: Figures) -> None:
         figures.expect(f"at {node.name}: apt, ffmpeg, podcastparser's episodes", (apt(world, node.name), played == frames, statuses), (True, True, [200] * 3))
     figures.expect("answers that have changed", [path for path, answers in wanted.items() if world.answers(path) != answers], [])
 
-    world.lan.share_name(NAME, *MEMBERS[:4])
+    world.lan.share_name(NAME, *MEMBERS)
     outcome = recovery.restore(anna, key, "--from", SITE, "--tls-authority", str(world.authority.certificate), inside=tuple(anna.where.inside))
     figures.expect("`restore --from` the network's name", outcome.returncode, 0)
     recovery.start(anna)

@@ -80,18 +80,16 @@ def odd_files(node: Node, folder: Path, figures: Figures) -> None:
 
 def beside_release(program: str, folder: Folder, figures: Figures) -> None:
     def make(program: str, plan: Plan, *rest) -> Node:
-        return Node(Release.V0_2.program() if plan.name == "member-0" else program, plan, *rest)
+        return Node(Release.V0_5.program() if plan.name == "member-0" else program, plan, *rest)
 
     with Network(program, plans(2), folder.folder("mixed"), make, 60) as network:
         new, old = network.nodes
-        # Each node gets the commands of the other version.
-        new.program, old.program = old.program, new.program
-        for node in new, old:
-            figures.expect("links across versions", len(list(post_all(node, random_files(folder.path, 5, 100), 1))), 5)
+        new.program = old.program
+        figures.expect("links from the released command", len(list(post_all(new, random_files(folder.path, 5, 100), 1))), 5)
         new.program = program
         list(post_all(new, random_files(folder.path, 200, 100), 1))
         wait_for_copies(network, 205)
-        figures.expect("files of the released node", len(old.ask("list")), 210)
+        figures.expect("files of the released node", len(old.ask("list")), 205)
 
 
-SCENES = [single("archive", measure), single("beside_release", beside_release, Release.V0_2.program)]
+SCENES = [single("archive", measure), single("beside_release", beside_release, Release.V0_5.program)]

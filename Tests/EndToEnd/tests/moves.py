@@ -191,7 +191,7 @@ def handing_over(scene: Scene) -> None:
     """The founder hands over, and replaces its key."""
     anna, ben, carl, dora = nodes = scene.network("anna", "ben", "carl", "dora")
     emil = scene.add("emil", carl.succeed("invite"))
-    old = scene.add("old", anna.succeed("invite"), is_released=True) if Release.V0_3.exists() else None
+    old = scene.add("old", anna.succeed("invite"), is_released=True) if Release.V0_5.exists() else None
     decide_alone(dora)
     until(TIMEOUT, lambda: all(alive(node) == 4 + bool(old) for node in [*nodes, emil]), "all know all")
     anna.succeed("network", "--add-deputy", "carl")
@@ -200,20 +200,16 @@ def handing_over(scene: Scene) -> None:
     mistakes = ("--founder", "anna"), ("--founder", "nobody"), ("--founder", "dora"), ("--follow",), ("--cancel",), ("--merge", "potluck1x")
     scene.expect("mistakes: statuses, lines", {((each := anna.command("network", *words)).returncode, each.stderr.count("\n")) for words in mistakes}, {(1, 1)})
     outlooks = {member["node"]["name"]: member["outlook"] for member in anna.ask("network", "--founder", "ben", "--dry-run")["members"]}
-    scene.expect("who will not follow", {name: outlook for name, outlook in outlooks.items() if outlook != "follows"}, {"dora": "decidesAlone"} | ({"old": "tooOld"} if old else {}))
+    scene.expect("who will not follow", {name: outlook for name, outlook in outlooks.items() if outlook != "follows"}, {"dora": "decidesAlone"})
     with readers([anna, ben, carl, emil], links) as outcomes:
         anna.succeed("network", "--founder", "ben")
-        await_network("ben", [anna, ben, carl, emil])
+        await_network("ben", [anna, ben, carl, emil] + ([old] if old else []))
         time.sleep(5)
     scene.expect("what readers have got", set(outcomes), {"right"})
     inviters = {peer["name"]: peer.get("invitedBy", {}).get("name") for peer in ben.ask("peers")}
     scene.expect("deputies and inviters", ([each["name"] for each in ben.ask("network")["deputies"]], inviters["emil"]), (["carl"], "carl"))
     until(TIMEOUT, lambda: " --follow" in dora.succeed("status"), "the member that decides alone is told")
     dora.succeed("network", "--follow")
-    if old:
-        old.stop()
-        old.program = scene.program
-        start(old)
     await_network("ben", everyone := [*nodes, emil] + ([old] if old else []))
     scene.expect("handing back to the old key", "renew-identity" in ben.command("network", "--founder", "anna").stderr, True)
     anna.succeed("renew-identity")

@@ -33,7 +33,7 @@ class Scene:
 
     def add(self, name: str, *command: str, is_released: bool = False) -> Node:
         """Starts a new node with a form of `join`."""
-        program = Release.V0_3.program() if is_released else self.program
+        program = Release.V0_5.program() if is_released else self.program
         node = SmallNode(program, Plan(name, "DE", "10GB/month"), self.folder, free_ports(1)[0])
         self.stack.callback(node.stop)
         node.start("join", *command, *node.settings)

@@ -450,7 +450,7 @@ def audited_by_member(scene: Scene) -> None:
 def trespassing(scene: Scene) -> None:
     """A supporter signs the requests of members."""
     anna, ben = scene.network("anna", "ben")
-    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if Release.V0_3.exists() else [])
+    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if Release.V0_5.exists() else [])
     account(anna, "show")
     link, content = scene.post(anna, "talk.mp3", "--wait", "--as", "show/talk.mp3", seconds=60)
     scene.post(anna, "other.mp3", "--wait")

@@ -4,10 +4,8 @@ import itertools
 import re
 import subprocess
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from functools import partial
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
@@ -90,10 +88,6 @@ def fetch(sources: list[bytes], files: list[Path]) -> int:
     for client in clients:
         client.leave()
     return count
-
-
-def fetch_one(source: bytes, file: Path) -> bool:
-    return fetch([source], [file]) == 1
 
 
 def fetch_with_aria2(
@@ -318,51 +312,23 @@ def behind_nginx(program: str, folder: Folder, figures: Figures) -> None:
         client.leave()
 
 
-def mixed_network(program: str, release: Release, folder: Folder) -> Network:
-    """A node of this program, and one of a release."""
-
+def beside_release(program: str, folder: Folder, figures: Figures) -> None:
     def make(program: str, plan: Plan, *rest) -> Node:
-        return Node(release.program() if plan.name == "old" else program, plan, *rest)
+        return Node(Release.V0_5.program() if plan.name == "old" else program, plan, *rest)
 
-    return Network(program, [Plan("new", "DE"), Plan("old", "DE")], folder.folder("mixed"), make, 60)
-
-
-def beside_hybrid_seed(client: Callable[[bytes, Path], bool], program: str, folder: Folder, figures: Figures) -> None:
-    """Version 0.3 seeds only the hybrid torrent."""
     file = make_files(folder)[-1]
-    with mixed_network(program, Release.V0_3, folder) as network:
+    with Network(program, [Plan("new", "DE"), Plan("old", "DE")], folder.folder("mixed"), make, 60) as network:
         new, _ = network.nodes
         offered = offers(post(new, file, 1))
         torrent = document(offered["Torrent"])
-        figures.expect("the page's magnet link beside a holder of version 0.3", fetch([document(offered["Magnet"])], [file]), 1)
+        figures.expect("the page's magnet link beside a released holder", fetch([document(offered["Magnet"])], [file]), 1)
         new.stop()
-        figures.expect("  its torrent from that holder alone", client(torrent, file), True)
-
-
-def beside_release(program: str, folder: Folder, figures: Figures) -> None:
-    file = make_files(folder)[-1]
-    with mixed_network(program, Release.V0_2, folder) as network:
-        new, old = network.nodes
-        torrent = document(post(new, file, 1) + ".torrent")
-        fields = libtorrent().bdecode(torrent)
-        for what, urls, node in (
-            ("web seeds", fields[b"url-list"], old),
-            ("trackers", [tier[0] for tier in fields[b"announce-list"]], new),
-        ):
-            figures.expect(
-                f"{what} beside a released node",
-                [network.at(url.decode()).name for url in urls],
-                [node.name],
-            )
-        new.stop()
-        figures.expect("from the released node alone", fetch([torrent], [file]), 1)
+        figures.expect("  its torrent from that holder alone", fetch([torrent], [file]), 1)
 
 
 SCENES = [
     single("direct", direct, python_libraries, "aria2"),
     single("behind_nginx", behind_nginx, python_libraries, "aria2", "nginx"),
-    single("beside_release", beside_release, python_libraries, Release.V0_2.program),
-    single("hybrid_seed", partial(beside_hybrid_seed, fetch_one), python_libraries, Release.V0_3.program),
-    single("hybrid_transmission", partial(beside_hybrid_seed, transmission), python_libraries, "transmission-cli", tier=Tier.ALL),
+    single("beside_release", beside_release, python_libraries, Release.V0_5.program),
     single("further_clients", further_clients, "rtorrent", "transmission-cli", tier=Tier.ALL),
 ]

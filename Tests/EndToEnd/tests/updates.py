@@ -201,6 +201,12 @@ def publisher_last(scene: Scene) -> None:
     beside_release(scene, scene.nodes[:1])
 
 
+def vault_at_release(scene: Scene) -> None:
+    """A vault can be read at a member that has not been updated yet."""
+    scene.nodes[1].program = scene.with_clock(RELEASES[scene.format].program(), "old")
+    vault(scene)
+
+
 def scenes(number: int, parts: list[Part], *needs: Need) -> list[ScenePlan]:
     return separate(partial(setup, number), {f"{part.__name__}_{number}": part for part in parts}, "gcc", "iproute2", *needs)
 
@@ -208,7 +214,8 @@ def scenes(number: int, parts: list[Part], *needs: Need) -> list[ScenePlan]:
 SCENES = [
     *(scene for number in RELEASES for scene in scenes(number, [mirror_while_away], "nginx")),
     *(scene for number in RELEASES for scene in scenes(number, [directories, vault, backup])),
-    *(scene for number, release in RELEASES.items() for scene in scenes(number, [publisher_first, publisher_last], release.program)),
+    *scenes(5, [publisher_first, publisher_last], Release.V0_5.program),
+    *scenes(4, [vault_at_release], Release.V0_4.program),
 ]
 
 

@@ -1,14 +1,9 @@
 import Foundation
-import Testing
 
 /// A released program. It is too large for the repository.
 enum ReleasedProgram: String {
-    /// Knows neither bans nor charters.
-    case first = "95bd057"
-    /// Lends its whole share.
-    case second = "6de69eaa"
-    /// Knows neither supporters nor moves.
-    case third = "8e25bc46"
+    /// Version 0.5.0.
+    case previous = "90eb9d10"
 
     private var name: String { "shared/released/\(rawValue)/node.xz" }
     private var archive: String {
@@ -16,7 +11,6 @@ enum ReleasedProgram: String {
     }
 
     var isThere: Bool { FileManager.default.fileExists(atPath: archive) }
-    var isAvailable: ConditionTrait { .enabled(if: isThere, "there is no ../\(name)") }
 
     /// Returns the path of the program.
     func unpack(into directory: TemporaryDirectory) async throws -> String {

@@ -99,8 +99,9 @@ struct PermissionsScene: Sendable {
         let anna = try await network.add(.quick("anna", "DE"), joining: annasInvite)
         let (member, friend, banned, outsider) = try await starting
         var members = [member, friend, inviter, founder, anna]
-        if ReleasedProgram.third.isThere {
-            let plan = NodePlan.quick("old", program: try await ReleasedProgram.third.unpack(into: network.directory))
+        if ReleasedProgram.previous.isThere {
+            let plan = NodePlan.quick(
+                "old", program: try await ReleasedProgram.previous.unpack(into: network.directory))
             members.append(try await network.add(plan, joining: try await founder.succeed(["invite"])))
         }
         let others = members.count

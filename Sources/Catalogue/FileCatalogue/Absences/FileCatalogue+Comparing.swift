@@ -36,7 +36,7 @@ extension FileCatalogue {
         comparisons[member]?.call = id
     }
 
-    mutating func compared(with member: NodeID, _ answer: CatalogueAnswer?, _ failure: CallFailure?) {
+    mutating func compared(with member: NodeID, _ answer: CatalogueAnswer?) {
         guard var comparison = comparisons[member] else { return }
         timers.addOnce(.compare, at: now)
         comparison.call = nil
@@ -45,12 +45,6 @@ extension FileCatalogue {
             deliver(to: member)
             comparisons[member] = comparison
             if comparison.isFinished { endComparison(with: member, .complete) }
-        } else if failure == .olderNode || failure == .refused(status: 404) {
-            endComparison(with: member, .refused)
-            guard comparison.replacesAnnouncing else { return }
-            sweep(.restart(of: member))
-            sweep(.missed(by: member))
-            expectAnnouncements(of: member, since: members[member]?.since ?? now)
         } else if answer == .declined(.busy), comparison.busyAnswers < Constants.busyComparisonTries {
             // Going on without the member would cost an announcement of every file.
             let longest = Constants.longestConfirmationPause

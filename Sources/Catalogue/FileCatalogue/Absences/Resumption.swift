@@ -6,12 +6,7 @@ struct Resumption: Sendable {
     enum Stage: Sendable { case reading, comparing, resuming }
 
     /// How a comparison has ended.
-    enum Outcome: Sendable {
-        case complete
-        /// The member's version cannot compare.
-        case refused
-        case unanswered
-    }
+    enum Outcome: Sendable { case complete, unanswered }
 
     var stage = Stage.reading
     /// How long a file is withheld if its trackers do not answer.
@@ -31,9 +26,7 @@ struct Resumption: Sendable {
     /// Whether nobody disagrees about the file, and its publisher or else all its other live parties agree.
     func isUnchanged(_ entry: FileEntry, among members: KnownMembers) -> Bool {
         let parties = FileParties(entry, own: members.own).members.map(\.id).filter(members.isAlive)
-        guard dissenters[entry.file] == nil, !parties.contains(where: { outcomes[$0] == .refused }) else {
-            return false
-        }
+        guard dissenters[entry.file] == nil else { return false }
         if let holding = entry.holding {
             guard holding.isComplete, entry.heard(from: members.own)?.state == .complete else { return false }
             if holding.isOwn { return true }

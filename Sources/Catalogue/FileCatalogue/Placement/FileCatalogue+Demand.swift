@@ -100,7 +100,6 @@ extension FileCatalogue {
         members.isAlive(member.id) && posting.audience.permits(member.id) && member.id != posting.publisher
             && member.remaining >= posting.length && member.freeDisk >= posting.length
             && !misbehaviourLog.isDistrusted(member.id) && !isExcluded(member.id)
-            && !member.isUnproven && !member.isSilent
-            && !members.refuses(posting.file, member.id) && !wouldLeaveCircle(posting, at: member.id)
+            && !member.getsNoReaders && !member.isSilent && !wouldLeaveCircle(posting, at: member.id)
     }
 }

@@ -49,7 +49,7 @@ extension FileCatalogue {
         let trackers = trackers(of: file)
         return trackers.first { tracker in
             !members.hasRefusedReports(tracker, at: now) && !members.isUnresponsive(tracker, at: now)
-                && members[tracker]?.isUnproven != true
+                && members[tracker]?.getsNoReaders != true
         } ?? trackers.first
     }
 

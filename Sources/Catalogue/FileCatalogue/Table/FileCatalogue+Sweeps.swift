@@ -16,7 +16,6 @@ enum Sweep: Hashable, Sendable {
     case repeatAnnouncements
     case liveness(of: NodeID)
     case restart(of: NodeID)
-    case missed(by: NodeID)
     case announcements(of: NodeID, heardBefore: Instant)
     case recount(NodeID)
     case handOff(concerning: NodeID?)
@@ -36,8 +35,7 @@ enum Sweep: Hashable, Sendable {
     fileprivate var isUrgent: Bool {
         switch self {
         case .restore, .withhold, .bans, .circles, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
-        case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .missed,
-            .announcements,
+        case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .announcements,
             .recount, .handOff, .substitutes, .room, .idleCopies, .withdrawals:
             false
         }
@@ -46,8 +44,7 @@ enum Sweep: Hashable, Sendable {
     /// Files without these marks are not concerned.
     fileprivate var marks: FileMarks {
         switch self {
-        case .restore, .resume, .liveness, .restart, .missed, .withdrawals, .bans, .circles, .denial, .exclusion,
-            .leave:
+        case .restore, .resume, .liveness, .restart, .withdrawals, .bans, .circles, .denial, .exclusion, .leave:
             []
         case .idleCopies, .withhold: .copy
         case .readmitted, .goodbye, .filesLeftAlone: .stored
@@ -151,9 +148,6 @@ extension FileCatalogue {
             {
                 send(file, to: member, everything: false)
             }
-            // The member might have been updated to a version that can track private files.
-            if file.isPrivate { tellTrackers(of: file, onlyNew: true) }
-        case .missed(let member): if members.isAlive(member) { relayMissed(file, to: member) }
         case .announcements(let holder, let moment): checkAnnouncement(of: file, by: holder, heardBefore: moment)
         case .recount(let member):
             if files[file]?.heard(from: member)?.state ?? .gone != .gone { timers.add(.updateCopies(file), at: now) }

@@ -59,8 +59,6 @@ class Alone:
     def is_available(self, link: Link, since: float) -> bool:
         """Whether the publisher has been well since then, and has offered the same file."""
         publisher = link.publisher
-        if self.has_paused(publisher, since, CLOCK_DOUBT):
-            return False
         changes = link.versions[-1].since, publisher.steady_since, publisher.has_room_since, publisher.restored_at + CATCHING_UP
         return link.is_live and max(changes) < since
 
@@ -72,11 +70,6 @@ class Alone:
     def is_released(self, site: Site) -> bool:
         return isinstance(site, Server) and site.program != self.world.program
 
-    def has_paused(self, site: Site, since: float, seconds: float) -> bool:
-        """Before version 0.5, a node without a synchronised clock stops sending at the end of the month.
-        Returns whether any of the first `seconds` of that pause have passed since then."""
-        return self.is_released(site) and since - seconds < self.world.period_end < time.monotonic() + 1
-
     def excuse(self, link: Link, reader: Reader, reading: Reading, earlier: list[Reading], is_crowded: bool) -> str | None:
         """Why the reader may have to open the link again. See Sources/Decisions/0069-Reach.md."""
         holder, missed = self.world.at(reading.url), [self.world.at(each.url) for each in earlier]
@@ -84,8 +77,6 @@ class Alone:
             return None
         if reading.began < min(holder.steady_since, holder.failed_at + DETECTION):
             return "the holder has just failed"
-        if self.has_paused(holder, reading.began, DETECTION):
-            return "a released holder, at the end of the month"
         is_first_doubtful = [site for site in [*missed, holder] if not reader.reaches(site.machine, site.role.port)] == [holder]
         if is_first_doubtful and self.low_at[link.publisher] > reading.began - 2 * SAMPLE_INTERVAL:
             return "a doubtful holder, at the end of a share"

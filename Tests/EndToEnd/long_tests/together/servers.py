@@ -51,9 +51,9 @@ ROLES = (
     Role("stored", "DE", 200, 800 * MB),
     Role("small", "US", 20, 150 * MB, port=80),
     Role("slow", "DE", 5, 500 * MB, families=(4,)),
-    Role("updated", "JP", 50, 500 * MB, release=Release.V0_3),
-    Role("old", "US", 30, 400 * MB, families=(4,), release=Release.V0_3),
-    Role("previous", "JP", 50, 400 * MB, port=80, release=Release.V0_4),
+    Role("updated", "JP", 50, 500 * MB, release=Release.V0_5),
+    Role("old", "US", 30, 400 * MB, families=(4,), release=Release.V0_5),
+    Role("previous", "JP", 50, 400 * MB, port=80, release=Release.V0_5),
     Role("supporter", "JP", 100, 250 * MB, port=80),
 )
 MIRROR = Role("mirror", "US", 100, 0, port=80)

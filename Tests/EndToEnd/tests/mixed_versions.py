@@ -1,0 +1,191 @@
+"""Networks in which not all nodes have this version."""
+
+import itertools
+import os
+import secrets
+import signal
+import socket
+import threading
+import time
+from collections import Counter
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
+from http.client import HTTPException
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from harness import console
+from harness.figures import Broken, Figures
+from harness.network import Folder, Network, Node, Plan, until
+from harness.releases import Release
+from harness.scenes import single
+from harness.source_scene import Reading, write
+from harness.tools import output
+from tests.networks import offered
+from tests.recovery import TIMEOUT, SmallNode, start
+from tests.supporters import download
+
+LENGTH = 400_000
+READERS = 4
+
+
+class Service(SmallNode):
+    """Runs as under systemd, so that `restart` starts the program that is installed by then."""
+
+    def __init__(self, program: str, plan: Plan, folder: Path, port: int) -> None:
+        self.installed, self.socket_name = folder / f"{plan.name}-potluck", f"potluck-{secrets.token_hex(8)}"
+        self.installed.symlink_to(program)
+        super().__init__(str(self.installed), plan, folder, port)
+        self.successor: int | None = None
+
+    def launch(self, command: list[str], invite: str | None) -> None:
+        super().launch(["env", f"NOTIFY_SOCKET=@{self.socket_name}", *command], invite)
+
+    def install(self, program: str) -> None:
+        self.installed.unlink()
+        self.installed.symlink_to(program)
+
+    def restart(self) -> None:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager, ThreadPoolExecutor(1) as pool:
+            manager.bind(f"\0{self.socket_name}")
+            manager.settimeout(TIMEOUT)
+            command = pool.submit(self.succeed, "restart")
+            while not (message := manager.recv(100)).startswith(b"MAINPID="):
+                pass
+            self.successor = int(message.partition(b"=")[2])
+            command.result()
+        self.process.wait(TIMEOUT)
+
+    def stop(self) -> None:
+        if self.successor:
+            with suppress(ProcessLookupError):
+                os.kill(self.successor, signal.SIGKILL)
+        super().stop()
+
+
+def network(program: str, names: list[str], folder: Folder, make) -> Network:
+    return Network(program, [Plan(name, "DE", "10GB/month") for name in names], folder.path, make, TIMEOUT)
+
+
+def post(node: Node, file: Path, *options: str) -> tuple[str, bytes]:
+    """Returns the link's path."""
+    content = write(file, LENGTH)
+    return urlsplit(node.succeed("post", *options, str(file))).path, content
+
+
+def outdated(node: Node) -> list[str]:
+    return [member["name"] for member in node.ask("status").get("outdatedMembers", [])]
+
+
+def outdated_member(program: str, folder: Folder, figures: Figures) -> None:
+    """Anna updates from 0.4.0 before Ben. Carl has 0.5.0."""
+    expect = figures.expect
+
+    def make(program: str, plan: Plan, *rest) -> Node:
+        return SmallNode(Release.V0_5.program() if plan.name == "carl" else program, plan, *rest)
+
+    def update(node: Node) -> None:
+        node.stop()
+        node.program = program
+        start(node)
+
+    def verdict_on_ben() -> str | None:
+        return next((each["reason"] for each in anna.ask("why", link, "--from", "127.0.0.1")["exclusions"] if each["node"]["name"] == "ben"), None)
+
+    with network(Release.V0_4.program(), ["anna", "ben", "carl"], folder, make) as nodes:
+        anna, ben, carl = nodes.nodes
+        path, content = post(anna, folder.path / "kept.bin", "--wait", "--replicas=2")
+        post(anna, folder.path / "withdrawn.bin", "--wait", "--replicas=2")
+        link = anna.url + path
+
+        update(anna)
+        until(TIMEOUT, lambda: outdated(anna) and len(anna.holders(link)) == 3, "`status` names a member")
+        sentence = "ben runs a version of Potluck older than 0.5.0, so it gets no readers and no copies; ask its operator for an update."
+        expect("`status` names only the member with 0.4.0", (outdated(anna), sentence in " ".join(anna.succeed("status").split())), (["ben"], True))
+        expect("`why`", verdict_on_ben(), "runs a version older than 0.5.0, and needs an update")
+        expect("the copies that count", anna.ask("show", link)["file"]["replicas"], 1)
+        readings = [download(link) for _ in range(40)]
+        expect("readers: outcomes, and those at the member", ({each.outcome(content) for each in readings}, sum(each.url.startswith(ben.url) for each in readings)), ({"right"}, 0))
+        anna.succeed("unpost", "withdrawn.bin")
+        later = [f"later-{number}.bin" for number in range(6)]
+        for name in later:
+            post(anna, folder.path / name, "--replicas=2")
+        until(TIMEOUT, lambda: offered(carl) == {"kept.bin", *later} and "withdrawn.bin" not in offered(ben), "copies and the withdrawal arrive")
+        # The member with 0.5.0 would let it copy them.
+        carl.stop()
+        with_carl = offered(ben)
+        post(anna, folder.path / "last.bin", "--replicas=2")
+        time.sleep(5)
+        expect("it keeps its copy, and gets none from this version", ("kept.bin" in offered(ben), "last.bin" in offered(ben)), (True, False))
+        figures.number("copies that it has got through the member with 0.5.0", len(with_carl) - 1, "of 6", 0)
+        copy = next(each for each in ben.data.glob("files/??/*") if each.read_bytes() == content).stat()
+
+        update(ben)
+        until(TIMEOUT, lambda: not outdated(anna) and verdict_on_ben() is None, "the updated member takes part")
+        until(TIMEOUT, lambda: download(link).url.startswith(ben.url), "it gets readers")
+        now = next(each for each in ben.data.glob("files/??/*") if each.read_bytes() == content).stat()
+        expect("after its update: its answer, and whether it has the same copy", (download(ben.url + path + "?direct").outcome(content), now.st_mtime_ns == copy.st_mtime_ns), ("right", True))
+        until(TIMEOUT, lambda: offered(ben) == {"kept.bin", "last.bin", *later}, "it gets the missing copies")
+
+
+@contextmanager
+def load(nodes: list[Node], files: dict[str, bytes]) -> Iterator[Counter[str | int]]:
+    """Readers who, like a browser at the network's name, try the next address if a node does not take their connection."""
+    outcomes: Counter[str | int] = Counter()
+    is_over, lock, turns = threading.Event(), threading.Lock(), itertools.count()
+
+    def read() -> str | int:
+        turn = next(turns)
+        path = list(files)[turn // len(nodes) % len(files)]
+        for step in range(len(nodes)):
+            try:
+                reading = Reading(nodes[(turn + step) % len(nodes)].url + path, {"User-Agent": f"reader {turn}"})
+            except ConnectionRefusedError:
+                continue
+            return reading.finish().outcome(files[path])
+        return "no node takes the connection"
+
+    def go_on() -> None:
+        while not is_over.wait(0.05):
+            try:
+                outcome = read()
+            except (Broken, OSError, HTTPException) as failure:
+                outcome = repr(failure)
+            with lock:
+                outcomes[outcome] += 1
+
+    with ExitStack() as stack:
+        pool = stack.enter_context(ThreadPoolExecutor(READERS))
+        stack.callback(is_over.set)
+        for _ in range(READERS):
+            pool.submit(go_on)
+        yield outcomes
+
+
+def node_by_node(program: str, folder: Folder, figures: Figures) -> None:
+    """A network of 0.5.0 is updated under load."""
+    with network(Release.V0_5.program(), ["anna", "ben", "carl", "dora"], folder, Service) as services:
+        nodes = services.nodes
+        files = dict(post(node, folder.path / f"{node.name}.bin", "--wait", "--replicas=2") for node in nodes)
+        with load(nodes, files) as outcomes:
+            for node in nodes:
+                node.install(program)
+                refusal, status = node.command("invite"), node.command("status")
+                figures.expect(
+                    f"{node.name} before its restart: the statuses of a change and a question, and whether both advise it",
+                    (refusal.returncode, status.returncode, all(" restart" in each.stderr for each in (refusal, status))), (1, 0, True),
+                )  # fmt: skip
+                node.restart()
+                goal = outcomes.total() + 100
+                until(TIMEOUT, lambda goal=goal: outcomes.total() >= goal, "the readers go on")
+                figures.expect("  members that count as outdated", [name for each in nodes for name in outdated(each)], [])
+        figures.expect("the versions", {console.value_at("status", node.data)["software"] for node in nodes}, {output(program, "--version").strip()})
+        figures.number("downloads", outcomes.total(), "", 0)
+        figures.expect("readers who have failed", {outcome: count for outcome, count in outcomes.items() if outcome != "right"}, {})
+
+
+SCENES = [
+    single("outdated_member", outdated_member, Release.V0_4.program, Release.V0_5.program),
+    single("node_by_node", node_by_node, Release.V0_5.program),
+]
