@@ -1,6 +1,7 @@
 """Networks in which not all nodes have this version."""
 
 import itertools
+import math
 import os
 import secrets
 import signal
@@ -38,6 +39,8 @@ class Service(SmallNode):
         self.installed.symlink_to(program)
         super().__init__(str(self.installed), plan, folder, port)
         self.successor: int | None = None
+        # Between these times, the old process closes the port and the new one opens it.
+        self.restart_began = self.restart_ended = math.inf
 
     def launch(self, command: list[str], invite: str | None) -> None:
         super().launch(["env", f"NOTIFY_SOCKET=@{self.socket_name}", *command], invite)
@@ -50,11 +53,13 @@ class Service(SmallNode):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager, ThreadPoolExecutor(1) as pool:
             manager.bind(f"\0{self.socket_name}")
             manager.settimeout(TIMEOUT)
+            self.restart_began = time.monotonic()
             command = pool.submit(self.succeed, "restart")
             while not (message := manager.recv(100)).startswith(b"MAINPID="):
                 pass
             self.successor = int(message.partition(b"=")[2])
             command.result()
+            self.restart_ended = time.monotonic()
         self.process.wait(TIMEOUT)
 
     def stop(self) -> None:
@@ -130,21 +135,27 @@ def outdated_member(program: str, folder: Folder, figures: Figures) -> None:
 
 
 @contextmanager
-def load(nodes: list[Node], files: dict[str, bytes]) -> Iterator[Counter[str | int]]:
-    """Readers who, like a browser at the network's name, try the next address if a node does not take their connection."""
+def load(nodes: list[Service], files: dict[str, bytes], figures: Figures) -> Iterator[Counter[str | int]]:
+    """Readers at all nodes. One who gets no answer from a node during its restart opens the link once more, at the next node."""
     outcomes: Counter[str | int] = Counter()
+    repeated: Counter[str] = Counter()
     is_over, lock, turns = threading.Event(), threading.Lock(), itertools.count()
 
     def read() -> str | int:
-        turn = next(turns)
-        path = list(files)[turn // len(nodes) % len(files)]
-        for step in range(len(nodes)):
-            try:
-                reading = Reading(nodes[(turn + step) % len(nodes)].url + path, {"User-Agent": f"reader {turn}"})
-            except ConnectionRefusedError:
-                continue
-            return reading.finish().outcome(files[path])
-        return "no node takes the connection"
+        turn, began = next(turns), time.monotonic()
+        path, fields = list(files)[turn // len(nodes) % len(files)], {"User-Agent": f"reader {turn}"}
+        entrance, reading = nodes[turn % len(nodes)], None
+        try:
+            reading = Reading(entrance.url + path, fields)
+            reading.begin()
+        except (Broken, ConnectionError):
+            asked = next(node for node in nodes if reading.url.startswith(node.url + "/")) if reading else entrance
+            if not (asked.restart_began < time.monotonic() and began < asked.restart_ended):
+                raise
+            with lock:
+                repeated["directly" if asked is entrance else "after a redirect"] += 1
+            reading = Reading(nodes[(nodes.index(asked) + 1) % len(nodes)].url + path, fields)
+        return reading.finish().outcome(files[path])
 
     def go_on() -> None:
         while not is_over.wait(0.05):
@@ -161,6 +172,8 @@ def load(nodes: list[Node], files: dict[str, bytes]) -> Iterator[Counter[str | i
         for _ in range(READERS):
             pool.submit(go_on)
         yield outcomes
+    for way in "directly", "after a redirect":
+        figures.number(f"readers who have met the closed port of a restarting node {way}", repeated[way], "", 0)
 
 
 def node_by_node(program: str, folder: Folder, figures: Figures) -> None:
@@ -168,7 +181,7 @@ def node_by_node(program: str, folder: Folder, figures: Figures) -> None:
     with network(Release.V0_5.program(), ["anna", "ben", "carl", "dora"], folder, Service) as services:
         nodes = services.nodes
         files = dict(post(node, folder.path / f"{node.name}.bin", "--wait", "--replicas=2") for node in nodes)
-        with load(nodes, files) as outcomes:
+        with load(nodes, files, figures) as outcomes:
             for node in nodes:
                 node.install(program)
                 refusal, status = node.command("invite"), node.command("status")
@@ -182,7 +195,7 @@ def node_by_node(program: str, folder: Folder, figures: Figures) -> None:
                 figures.expect("  members that count as outdated", [name for each in nodes for name in outdated(each)], [])
         figures.expect("the versions", {console.value_at("status", node.data)["software"] for node in nodes}, {output(program, "--version").strip()})
         figures.number("downloads", outcomes.total(), "", 0)
-        figures.expect("readers who have failed", {outcome: count for outcome, count in outcomes.items() if outcome != "right"}, {})
+        figures.expect("readers who have failed otherwise", {outcome: count for outcome, count in outcomes.items() if outcome != "right"}, {})
 
 
 SCENES = [
