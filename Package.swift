@@ -208,7 +208,7 @@ let package = Package(
         tests("Transport", ["Transport", "CLinux", "IOTestSupport", crypto] + nio),
         tests("Geography", ["Geography"]),
         tests("Certificates", ["Certificates", "Transport", "IOTestSupport", crypto] + certificates),
-        tests("Edge", ["Edge", "Storage", "CLinux", "IOTestSupport"] + nio),
+        tests("Edge", ["Edge", "Storage", "Simulation", "CLinux", "IOTestSupport"] + nio),
         tests("Operations", ["Console", lifecycle, logging]),
         tests("Library", ["Library"]),
         tests("Website", ["Website"]),

@@ -40,7 +40,8 @@ final class EdgeWorld: Sendable {
         name: String = "a film.mp4", mediaType: String = "video/mp4", meter: Lender.Policy = .generous,
         settings change: (inout EdgeSettings) -> Void = { _ in }, verification: (any OutgoingPieceVerifier)? = nil,
         isVerifying: Bool = false, networkName: String? = nil, run: RunID? = nil,
-        details: OperatorDetails = OperatorDetails(), moves: (any MoveBackend)? = nil
+        details: OperatorDetails = OperatorDetails(), moves: (any MoveBackend)? = nil,
+        services adjust: (inout EdgeServices) -> Void = { _ in }
     ) async throws {
         let (own, member) = (Identity.generate(), Identity.generate())
         (self.own, self.member, statementVerifier) = (own, member, StatementVerifier(founder: member.nodeID))
@@ -86,6 +87,7 @@ final class EdgeWorld: Sendable {
             records.accessLog.withLock { $0.append(String(decoding: line, as: UTF8.self)) }
         }
         services.log = { [records] record in records.all.withLock { $0.append(record) } }
+        adjust(&services)
         var settings = EdgeSettings()
         change(&settings)
         server = try await PublicServer.start(
