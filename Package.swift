@@ -110,12 +110,15 @@ let package = Package(
             "Catalogue",
             ["Primitives", crypto, .product(name: "HeapModule", package: "swift-collections")] + collections),
         core("Routing", ["Primitives"]),
+        core("Serving", ["Allowance", "Routing"]),
         core("Overlay", ["Primitives", "Membership", "Allowance", "Catalogue", "Routing"] + collections),
         core("Drawing", ["Primitives"]),
         core("Claims", ["Catalogue"]),
         core("Indexes", ["Primitives", crypto, cryptoExtras]),
         core("Torrent", ["Catalogue", crypto] + collections),
-        core("Simulation", ["Overlay", "Drawing", yams, .product(name: "HeapModule", package: "swift-collections")]),
+        core(
+            "Simulation",
+            ["Overlay", "Serving", "Drawing", yams, .product(name: "HeapModule", package: "swift-collections")]),
         core("Estimation", ["Simulation", "Claims"]),
 
         // Disk, network and the operator's API.
@@ -138,8 +141,9 @@ let package = Package(
         module("Certificates", ["Primitives", crypto] + certificates),
         module(
             "Edge",
-            ["Overlay", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
-        module("Operations", ["Overlay"]),
+            ["Overlay", "Serving", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")]
+                + nio),
+        module("Operations", ["Overlay", "Serving"]),
         module("Buckets", ["Operations", "Storage", "Transport", "XMLTree", crypto]),
         module("Library", ["Buckets", "Claims", "Edge", "Operations", "Storage", "CZlib", crypto]),
         module(
@@ -198,6 +202,7 @@ let package = Package(
         tests("Allowance", ["Allowance"]),
         tests("Catalogue", ["Catalogue", "TestSupport", crypto]),
         tests("Routing", ["Routing"]),
+        tests("Serving", ["Serving"]),
         tests("Claims", ["Claims"]),
         tests("Indexes", ["Indexes"]),
         tests("Torrent", ["Torrent"]),

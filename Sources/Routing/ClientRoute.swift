@@ -25,17 +25,11 @@ public struct ClientRoute: Equatable, Sendable {
     /// Whether no holder's status shows enough allowance, so that the chosen one may refuse the client.
     var isLastResort = false
     /// Whether the reader is first redirected to this node itself, which shows that it follows redirects.
-    var callsWitness = false
+    public internal(set) var callsWitness = false
     /// Whether running downloads make this one much slower than it could be, wherever it goes.
     var areLinesFull = false
     /// Whether the chosen holder has not answered lately, or the client would be refused for lack of a suspected one.
-    var needsCheck = false
+    public internal(set) var needsCheck = false
     /// The other candidates, if another node has sent a reader of this node's file here.
     var rivals: [NodeID] = []
-
-    /// - Parameter hasWaited: whether the client has already waited for a check of the holders.
-    public func action(hasWaited: Bool) -> ClientAction {
-        if callsWitness, let holder { return .redirect(holder.id, url: "") }
-        return needsCheck && !hasWaited ? .wait : ClientAction(choice, hasWaited: hasWaited)
-    }
 }

@@ -129,6 +129,8 @@ public struct Exclusion: Equatable, Sendable {
         case alreadyTried
         /// The client uses HTTPS, and the holder has no valid certificate.
         case withoutHTTPS
+        /// The client uses HTTP and follows no redirect to HTTPS, which the holder needs.
+        case onlyHTTPS
         /// The client has been redirected as often as is allowed.
         case redirectedEnough
 
@@ -141,7 +143,7 @@ public struct Exclusion: Equatable, Sendable {
             case .cannotAfford: .exhausted
             case .redirectedEnough: .redirectedEnough
             case .withoutHTTPS: .withoutHTTPS
-            case .notMember, .dead, .suspected, .outdated, .notPermitted, .unreached, .alreadyTried: nil
+            case .notMember, .dead, .suspected, .outdated, .notPermitted, .unreached, .alreadyTried, .onlyHTTPS: nil
             }
         }
     }

@@ -109,8 +109,7 @@ struct HolderSelection {
 
     @inline(__always)
     private func option(_ entry: borrowing NodeEntry, at position: Int, remaining: ByteCount) -> Option {
-        let best = entry.entrances.best(
-            for: query.family, isSecure: query.isSecure, needsStandardPort: needsStandardPort)
+        let best = entry.entrances.best(for: query, needsStandardPort: needsStandardPort)
         let (spent, isOwn) = (entry.spent(remaining: remaining), entry.node.id == own)
         var kilometres: Double?
         var roundTrip: Double?

@@ -148,7 +148,7 @@ extension Router {
         }
         if !holder.isComplete { return .incomplete }
         if remaining < size { return .cannotAfford(remaining: remaining) }
-        if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }
+        if !entry.entrances.contains(where: query.accepts) { return query.isSecure ? .withoutHTTPS : .onlyHTTPS }
         if query.tried.count >= Self.mostRedirects { return .redirectedEnough }
         // The following reasons can be temporary, so a client may wait for the node. They are checked last: if another
         // reason excludes the node, waiting would not help.

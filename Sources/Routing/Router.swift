@@ -3,7 +3,7 @@ public import Primitives
 /// Decides which node serves a client. A decision uses only the data that the driver has published here, so it never
 /// waits for other nodes. All event loops share the router, and one lock protects it.
 public struct Router: Sendable {
-    let own: NodeID
+    public let own: NodeID
     private var generator: SeededGenerator
     private(set) var nodes = NodeTable()
     /// The URLs of nodes in `nodes` besides those on their cards.
@@ -37,6 +37,7 @@ public struct Router: Sendable {
     var recentDecisions = RecentDecisions()
     var readerNews: [ReaderNews] = []
     var supporters = Supporters()
+    public private(set) var returns = HolderReturns()
     private let layout = PassedByAddress()
 
     /// If a node has the file, it serves responses below this size itself: a redirect would cost about as much as the
@@ -68,10 +69,12 @@ public struct Router: Sendable {
             guard node != before else { return }
             if let before { coordinateEstimator.remove(before) }
             coordinateEstimator.add(node)
+            returns.note(node, after: before)
             nodes.set(NodeEntry(node, after: nodes[node.id]))
             if node.url != before?.url || node.families != before?.families { changeURLs(of: node.id) { _ in } }
         case .nodeGone(let id):
             urls[id] = nil
+            returns.forget(id)
             supporters.set(nil, of: id)
             guard let before = nodes.remove(id) else { return }
             coordinateEstimator.remove(before.node)
@@ -137,6 +140,10 @@ public struct Router: Sendable {
             ownFilesHeld[$0.node.id] != nil
                 || supporters.contains($0.node.id) && !supporters.mirrors.contains($0.node.id) ? $0.isReachable : nil
         }
+    }
+
+    public var hasReachableSupporter: Bool {
+        holdersOfOwnFiles.contains { $1 && supporters.contains($0) && !supporters.mirrors.contains($0) }
     }
 
     /// Permits this node to send `size` bytes of a file to a member that makes a copy. Returns nil if the member's
@@ -246,7 +253,7 @@ public struct Router: Sendable {
             guard let entry = nodes[holder.id], holder.id != own else { return false }
             let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
             return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)
-                && (!query.isSecure || entry.entrances.hasHTTPS)
+                && entry.entrances.contains(where: query.accepts)
         }
     }
 
@@ -266,7 +273,7 @@ public struct Router: Sendable {
             return entry.isReachable && entry.node.remaining >= least && file.isPermitted(id)
                 && (!supporters.contains(id) || file.publisher == own && supporters.mayGet(file.id, at: id))
                 && (id == own ? file.own == .none : !holders.contains(id))
-                && (!query.isSecure || id == own || entry.entrances.hasHTTPS)
+                && (id == own || entry.entrances.contains(where: query.accepts))
         }
     }
 

@@ -11,6 +11,8 @@ public struct RoutingQuery: Equatable, Sendable {
     public var family: AddressFamilies
     /// Whether the client uses HTTPS. Browsers refuse downloads that lead from HTTPS to HTTP.
     public var isSecure: Bool
+    /// Whether it follows no redirect from HTTP to HTTPS either.
+    public var keepsScheme = false
     /// The nodes that this client was redirected to for this request, in order. The last one is this node. Empty if the
     /// client was not redirected.
     public var tried: [ShortID]

@@ -2,6 +2,7 @@ internal import Allowance
 internal import Catalogue
 internal import Primitives
 internal import Routing
+internal import Serving
 
 struct ClientID: Hashable {
     let number: Int
@@ -39,8 +40,6 @@ struct VirtualClient {
     var downlink: ByteCount?
     /// Nil for a person. The measures count only people.
     var waster: Waster?
-    /// The parameter `full` of the client's URL.
-    var isFullAtSender = false
     var mirrorSearch: MirrorSearch?
     /// The latest transfer to the client.
     var transfer: TransferID?
@@ -54,15 +53,17 @@ struct VirtualClient {
     var stayedAway = Duration.zero
     /// The nodes that the client was redirected to. The parameter `via` of the client's URL lists them.
     var tried: [ShortID] = []
-    /// The parameter `back` of the client's URL.
-    var wayBack: WayBack?
-    /// The node that has redirected the client and counts it, and the holder at which it has arrived.
+    /// The further parameters of that URL. Those of the first redirect say who counts the client.
+    var notes = RedirectNotes()
     var sender: ShortID?
+    /// The holder at which it has arrived.
     var countedAt: Run?
     /// Whether a firewall lets the client reach only the ports 80 and 443.
     var isFirewalled = false
     /// It has not reached a holder, and has opened the link again.
     var hasComeBack = false
+    /// See `RoutingQuery.needsSureHolder`.
+    var needsSureHolder = false
     /// The client has waited for a look-up of the file.
     var hasWaited = false
     /// The result of the look-up that the client waited for.
@@ -83,12 +84,13 @@ struct VirtualClient {
     var handshake: ByteCount { isPassing ? ByteCount(MessageOverhead.tlsHandshake) : .zero }
     var place: Place? { location.place }
     var isCrawler: Bool { waster?.kind == .crawler }
+    var traits: ClientTraits { isCrawler ? .crawls : [] }
 
     /// Each person has a block of its own.
     func groups(atPublisher: Bool) -> ReaderGroups {
         let block = isCrawler ? location.word : waster?.block ?? location.word
         var groups = ReaderGroups(
-            address: block &+ (waster?.kind == .block ? location.word % 256 : 0), block: hasComeBack ? ~block : block,
+            address: block &+ (waster?.kind == .block ? location.word % 256 : 0), block: needsSureHolder ? ~block : block,
             isAtPublisher: atPublisher)
         (groups[.crawlers], groups[.file]) = (isCrawler ? 0 : nil, atPublisher ? file.bytes.words.0 : nil)
         return groups

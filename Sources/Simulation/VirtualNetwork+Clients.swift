@@ -3,8 +3,9 @@ internal import Catalogue
 internal import Overlay
 internal import Primitives
 internal import Routing
+internal import Serving
 
-/// Serves clients as the public server of a real node does.
+/// Performs the verdicts of `Serving`, as the public server of a real node does.
 extension VirtualNetwork {
     /// The approximate size of a redirect or an error response, including the headers.
     private static let answerCost = ByteCount(750)
@@ -54,9 +55,7 @@ extension VirtualNetwork {
             let isKnown = nodes[index].process?.publicServer.knows(client.file)
         else { return conclude(id, .cutOff(by: nodes[index].id)) }
         let run = currentRun(of: index)
-        if case .supporter(let publisher) = nodes[index].machine.role {
-            return arrive(id, atSupporter: run, of: publisher)
-        }
+        if case .supporter = nodes[index].machine.role { return arrive(id, atSupporter: run) }
         if nodes[index].machine.role.mirror != nil { return arrive(id, atMirror: run) }
         clients[id]?.mirrorSearch = nil
         if let sender = client.sender, client.tried.count == 1 {
@@ -106,56 +105,78 @@ extension VirtualNetwork {
         decide(id, at: run)
     }
 
-    mutating func decide(_ id: ClientID, at run: Run) {
-        guard let mirrors = findMirrors(for: id, at: run) else { return }
-        guard let client = clients[id], let usage = nodes[run.node].process?.publicServer.meter.usage else { return }
-        var query = RoutingQuery(
-            file: client.file, bytes: bytes(for: client, at: run), client: client.place, family: .v4,
-            tried: client.tried, ownRemaining: usage.promise, hasWaited: client.hasWaited)
-        if !client.tried.isEmpty, client.received == 0 { query.wayBack = client.wayBack }
-        (query.port, query.needsSureHolder) = (.ofOwnURL, client.hasComeBack)
-        (query.isCrawler, query.mirrors) = (client.isCrawler, mirrors)
-        let limit = limit(on: client, at: run)
-        let hasHadItsPart = limit?.group.isCrowd == false
-        if limit != nil { (query.ownRemaining, query.hasHadItsPart) = (.zero, hasHadItsPart) }
-        if client.tried.count == 1 {
-            query.sender = .init(client.sender ?? client.wayBack?.node, canServe: !client.isFullAtSender)
+    /// - Parameter obstacle: set if the node was chosen, and cannot send the file after all.
+    mutating func decide(_ id: ClientID, at run: Run, after obstacle: Obstacle? = nil) {
+        guard let mirrors = findMirrors(for: id, at: run), let client = clients[id], isRunning(run) else { return }
+        guard var request = request(of: client, at: run) else { return refuseAbsentFile(id, client, at: run) }
+        (request.query.mirrors, request.obstacle, request.hasFailed) = (mirrors, obstacle, obstacle != nil)
+        guard let verdict = verdict(on: &request, of: id, at: run) else { return }
+        if !request.holdersToCheck.isEmpty {
+            deliver(.redirecting(to: request.holdersToCheck, request.file.length), to: run)
+            checkSupporters(among: request.holdersToCheck, at: run)
         }
-        guard let decision = decide(query, at: run) else { return }
-        var response = decision.action(hasWaited: query.hasWaited)
-        if client.tried.isEmpty { clients[id]?.isFullAtSender = !decision.canServeHere }
-        if case .nobody = decision.choice, response != .wait, hasHadItsPart || client.isCrawler {
-            return tell(.answered(id, .unavailable(.exhausted)), id, at: run)
+        if request.demand != .none { note(ReaderTraffic(file: client.file, region: nil, size: .zero), at: run) }
+        switch verdict {
+        case .serve:
+            // The allowance may cover the file, but not the head as well.
+            let limit = request.binding == .none ? nil : limit(on: client, at: run)
+            if limit != nil || !serve(id, at: run) { decide(id, at: run, after: limit ?? .share) }
+        case .redirect(.holder(let node, let url, let notes)):
+            clients[id]?.notes = notes
+            clients[id]?.countedAt = nil
+            if client.tried.isEmpty { clients[id]?.sender = notes.sender }
+            if !confirmMirror(node, for: id, at: run) { redirect(id, to: node, isWitness: url.isEmpty, at: run) }
+        case .redirect(.publisher), .redirect(.trial): sendBack(id, from: run)
+        case .wait: search(id, client.file, at: run)
+        case .refuse(let obstacle):
+            guard let server = nodes[run.node].process?.publicServer else { return }
+            let rest = server.period.ends - server.period.starts
+            let diagnosis = Diagnosis(server.meter.usage, untilPeriodEnds: rest, untilAffordable: rest)
+            let pause = server.dispatcher.refusal(for: obstacle, to: request, diagnosis, at: now).pause
+            let reason = if case .holders(let reason) = obstacle { reason } else { Unavailability.exhausted }
+            // A browser shows a reader who has had its part no page that reloads itself.
+            sendAway(id, .unavailable(reason), for: obstacle.isOfReader ? nil : pause, at: run)
         }
-        if response != .wait { clients[id]?.wayBack = response == .serve ? nil : decision.wayBack }
-        if client.tried.isEmpty { clients[id]?.sender = decision.isCounted ? nodes[run.node].id.short : nil }
-        if case .redirect = response { clients[id]?.countedAt = nil }
-        let unchecked = decision.holdersToCheck
-        if !unchecked.isEmpty {
-            let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
-            deliver(.redirecting(to: unchecked, length), to: run)
-            checkSupporters(among: unchecked, at: run)
-        }
-        if decision.isShortageHidden, !hasHadItsPart {
-            note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
-        }
-        if response == .serve {
-            guard !serve(id, at: run) else { return }
-            // The node cannot pay for the response. For example, its allowance covers the file, but not the HTTP head
-            // as well.
-            query.ownRemaining = .zero
-            if client.tried.isEmpty { clients[id]?.isFullAtSender = true }
-            response = ClientAction(decide(query, at: run)?.choice ?? .unknown, hasWaited: query.hasWaited)
-        }
-        act(on: response, to: query, id, at: run)
     }
 
-    private mutating func decide(_ query: RoutingQuery, at run: Run) -> ClientRoute? {
-        lookUpHolders(of: query.file, at: run)
-        let decision = nodes[run.node].process?.publicServer.router.decide(query, at: now)
+    /// Nil unless the node offers the file.
+    mutating func request(of client: VirtualClient, at run: Run) -> ReaderRequest? {
+        let isSupporter = nodes[run.node].machine.role.publisher != nil
+        if !isSupporter { lookUpHolders(of: client.file, at: run) }
+        guard let file = nodes[run.node].process?.publicServer.router[client.file],
+            let remaining = nodes[run.node].process?.publicServer.meter.usage.promise
+        else { return nil }
+        var query = RoutingQuery(
+            file: client.file, bytes: bytes(for: client, at: run), client: client.place, family: .v4,
+            tried: client.tried, ownRemaining: remaining, hasWaited: client.hasWaited)
+        query.port = .ofOwnURL
+        if !client.tried.isEmpty, client.received == 0 { query.wayBack = client.notes.back }
+        if client.tried.count == 1 {
+            query.sender = .init(client.notes.sender ?? client.notes.back?.node, canServe: !client.notes.isFull)
+        }
+        var request = ReaderRequest(query, for: file, by: client.location.word, client.traits)
+        (request.binding, request.isRange) = (isSupporter ? .supported : .none, query.bytes != nil)
+        return request
+    }
+
+    mutating func verdict(on request: inout ReaderRequest, of id: ClientID, at run: Run) -> Verdict? {
+        if let verdict = request.admit() { return verdict }
+        nodes[run.node].process?.publicServer.dispatcher.recall(&request, at: now)
+        clients[id]?.needsSureHolder = request.query.needsSureHolder
+        request.obstacle = request.obstacle ?? clients[id].flatMap { limit(on: $0, at: run) }
+        let verdict = nodes[run.node].process?.publicServer.dispatcher.resolve(&request, at: now)
         scheduleTally(at: run)
         stirLinks(at: run)
-        return decision
+        return verdict
+    }
+
+    private mutating func refuseAbsentFile(_ id: ClientID, _ client: VirtualClient, at run: Run) {
+        if nodes[run.node].machine.role.publisher != nil { return sendBack(id, from: run) }
+        if let absence = nodes[run.node].process?.publicServer.router.absence(of: client.file) {
+            return tell(.answered(id, .gone(absence)), id, at: run)
+        }
+        guard case .postponed(let pause) = client.lookUp else { return tell(.answered(id, .notFound), id, at: run) }
+        sendAway(id, .postponed(pause), for: pause, at: run)
     }
 
     private mutating func scheduleTally(at run: Run) {
@@ -203,29 +224,9 @@ extension VirtualNetwork {
         return true
     }
 
-    private mutating func act(
-        on response: ClientAction, to query: RoutingQuery, _ id: ClientID, at run: Run
-    ) {
-        switch response {
-        case .redirect(let node, _):
-            if !confirmMirror(node, for: id, at: run) { redirect(id, to: node, at: run) }
-        case .wait: search(id, query.file, at: run)
-        case .notFound:
-            guard case .postponed(let pause)? = clients[id]?.lookUp else {
-                return tell(.answered(id, .notFound), id, at: run)
-            }
-            sendAway(id, .postponed(pause), for: pause, at: run)
-        case .gone(let absence): tell(.answered(id, .gone(absence)), id, at: run)
-        case .serve, .exhausted:
-            note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
-            let pause = nodes[run.node].process?.publicServer.router.untilServed(query, at: now)
-            sendAway(id, .unavailable(.exhausted), for: pause, at: run)
-        case .retry(let pause, let reason): sendAway(id, .unavailable(reason), for: pause, at: run)
-        }
-    }
-
-    mutating func redirect(_ id: ClientID, to node: NodeID, at run: Run) {
-        if let client = clients[id] { checkRedirect(of: client, from: run.node, to: node) }
+    /// - Parameter isWitness: whether the node sends the client to itself, to see whether it follows redirects.
+    mutating func redirect(_ id: ClientID, to node: NodeID, isWitness: Bool = false, at run: Run) {
+        if !isWitness, let client = clients[id] { checkRedirect(of: client, from: run.node, to: node) }
         clients[id]?.tried.append(node.short)
         let next = index(of: node)
         // The client has to open a new connection to the next node.

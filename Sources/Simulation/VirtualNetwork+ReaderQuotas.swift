@@ -1,6 +1,7 @@
 internal import Allowance
 internal import Primitives
 internal import Routing
+internal import Serving
 
 /// The whole files that wasters have asked for, and have got.
 struct WasteResults: Sendable {
@@ -18,7 +19,7 @@ extension VirtualNetwork {
             for: client.groups(atPublisher: file.publisher == nodes[run.node].id), length: file.length)
     }
 
-    func limit(on client: VirtualClient, at run: Run) -> ReaderQuotas.Refusal? {
+    func limit(on client: VirtualClient, at run: Run) -> Obstacle? {
         guard let process = nodes[run.node].process, let ticket = ticket(for: client, at: run) else { return nil }
         let period = process.publicServer.period
         // The node's own clock has ended the last period, whatever the true time is.
@@ -26,7 +27,7 @@ extension VirtualNetwork {
             process.publicServer.meter.usage, withheld: process.publicServer.withheld(from: client.file, for: .serving),
             offered: process.publicServer.router.offered, until: period.ends, at: period.starts)
         let size = bytes(for: client, at: run).map { Int64($0.count) } ?? ticket.length.bytes
-        return nodes[run.node].quotas.refusal(of: size, to: ticket, allowance)
+        return nodes[run.node].quotas.refusal(of: size, to: ticket, allowance).map { Obstacle($0, at: period.starts) }
     }
 
     mutating func observe(waster: VirtualClient, _ outcome: VirtualClient.Outcome) {

@@ -4,6 +4,7 @@ internal import Membership
 internal import Overlay
 internal import Primitives
 internal import Routing
+internal import Serving
 
 /// A node's HTTP servers during one run, with their shared allowance and the routing table.
 struct VirtualServer {
@@ -16,7 +17,11 @@ struct VirtualServer {
     }
 
     var meter: AllowanceMeter
-    var router: Router
+    var dispatcher: Dispatcher
+    var router: Router {
+        _read { yield dispatcher.router }
+        _modify { yield &dispatcher.router }
+    }
     /// The current allowance period.
     var period: Period
     /// Messages that wait for a lease, oldest first. A message is sent only after the node's disk has recorded its
@@ -43,7 +48,7 @@ struct VirtualServer {
 
     init(own: NodeID, limits: AllowanceLimits, state: LedgerState, generator: SeededGenerator) {
         meter = AllowanceMeter(limits: limits, spent: state.leased, durable: state.leased)
-        router = Router(own: own, generator: generator)
+        dispatcher = Dispatcher(Router(own: own, generator: generator), readers: 1024)
         period = state.period
     }
 

@@ -4,6 +4,7 @@ import IOTestSupport
 import NIOCore
 import Primitives
 import Routing
+import Serving
 import Synchronization
 import Testing
 import Transport
@@ -168,7 +169,7 @@ struct HostileTests {
     func `a reader that had its part is told until when; its neighbours, members and HEAD are not`() async throws {
         let world = try await EdgeWorld(length: 1_000_000, share: .megabytes(25))
         func refusal(_ address: String) throws -> Duration? {
-            world.server.refusal(of: world.file, to: try #require(IPAddress(address)))
+            world.server.explain(world.file, to: try #require(IPAddress(address))).limitedFor
         }
         #expect(try refusal("127.0.1.1") == nil)
         for _ in 0..<4 { #expect(try await world.client(network: 1).exchange(world.get()).status == 200) }

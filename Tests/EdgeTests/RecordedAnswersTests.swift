@@ -1,6 +1,7 @@
 import Foundation
 import Primitives
 import Routing
+import Serving
 import Synchronization
 import Testing
 
@@ -110,6 +111,7 @@ private final class Owner: WebsiteBackend, PathBackend, DownloadObserver, Suppor
     func networkURL(ofName name: String, of publisher: NodeID) -> String? { nil }
 
     func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)? { isSpent ? nil : { @Sendable _, _ in } }
+    func admits(_ download: ReaderDownload) -> Bool { !isSpent }
     func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID) {}
     func beginCopy(of file: FileID, size: ByteCount) -> (@Sendable (Int64) -> Void)? { nil }
     func access(to file: RoutingFile, name: [UInt8], account: String?) -> LinkAccess { LinkAccess() }

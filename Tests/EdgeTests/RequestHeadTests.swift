@@ -290,6 +290,9 @@ struct RangeTests {
         #expect(try head("If-None-Match: \"\(other)\", \(file)").precondition(for: file) == .met)
         // Apache marks the tags of compressed responses. They are different versions only if the exact bytes matter.
         #expect(try head("If-None-Match: W/\"\(file)-gzip\"").precondition(for: file) == .notModified)
+        // Programs save the tags of a redirect and of the file, and send them as one.
+        #expect(try head("If-None-Match: \"\(file)\"\"5f3a-1c\"").precondition(for: file) == .notModified)
+        #expect(try head("If-None-Match: \"\(other)\"\"\(other)\"").precondition(for: file) == .met)
         #expect(try head("If-None-Match: \"\(other)-gzip\"").precondition(for: file) == .met)
         #expect(try head("If-Match: \"\(file)-gzip\"").precondition(for: file) == .failed)
         #expect(try head("If-Match: \"\(file)\"").precondition(for: file) == .met)

@@ -68,16 +68,10 @@ import Testing
         await world.stop()
     }
 
-    @Test(arguments: [RoutingFile.OwnCopy.complete, .none])
-    func `is not redirected with the date of a cut file`(copy: RoutingFile.OwnCopy) async throws {
-        let (world, later) = (try await world(copy: copy), "If-Modified-Since: Sat, 01 Jan 2033 00:00:00 GMT")
-        for network: UInt32 in 1...4 {
-            let client = try world.client(network: network)
-            let statuses = [
-                try await client.exchange(world.get(nil, wget, later)).status,
-                try await client.exchange(world.get(world.path + "?rest", wget, later, rest)).status,
-            ]
-            #expect(statuses == (copy == .complete ? [200, 206] : [409, 409]))
+    @Test func `is sent to another holder with the date of a cut file`() async throws {
+        let (world, later) = (try await world(copy: .none), "If-Modified-Since: Sat, 01 Jan 2033 00:00:00 GMT")
+        for request in [world.get(nil, wget, later), world.get(world.path + "?rest", wget, later, rest)] {
+            #expect(try await world.client().exchange(request)["Location"]?.hasPrefix("http://other.example/") == true)
         }
         await world.stop()
     }

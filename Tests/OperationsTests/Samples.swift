@@ -5,6 +5,7 @@ import Operations
 import Overlay
 @_spi(Verification) import Primitives
 import Routing
+import Serving
 import Synchronization
 
 /// The sample data of these tests.
@@ -251,8 +252,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return HandoverProgress(left: 1, of: 3)
     }
 
-    func why(_ file: FileID, from: IPAddress) async throws -> Decision { decision }
-    func refusal(of file: FileID, to address: IPAddress) async -> WallTime? { Sample.noon }
+    func why(_ file: FileID, from: IPAddress) async throws -> Explanation { Explanation(decision, limitedFor: .seconds(60)) }
     func place(of address: IPAddress) async -> Place? { Sample.berlin }
 }
 

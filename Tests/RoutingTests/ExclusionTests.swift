@@ -122,7 +122,7 @@ struct ExclusionTests {
     @Test func `a client whose second redirect led to a former holder is told to retry in a moment`() {
         let query = Table.query(from: Table.berlin, tried: [1, 0])
         let decision = Table.router([Table.node(1, nil), Table.node(2, nil)]).preview(query, at: Table.now)
-        #expect(decision.action(hasWaited: false) == .retry(after: .busyPause, .redirectedEnough))
+        #expect(decision.choice == .nobody(.redirectedEnough))
     }
 
     @Test func `only the bytes asked for must be affordable`() {

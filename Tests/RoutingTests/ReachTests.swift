@@ -79,7 +79,7 @@ import Testing
         (query.avoided, query.comesBackFrom) = ([friend.short], friend.short)
         let decision = router.decide(query, at: Table.now)
         #expect(decision.chosen == Table.own && !decision.isCounted)
-        #expect(decision.action(hasWaited: false) == .redirect(Table.own, url: ""))
+        #expect(decision.callsWitness)
         router.apply(.node(Table.node(2, Table.berlin)))
         #expect(router.choice(query) == Table.id(3))
     }
@@ -120,12 +120,12 @@ import Testing
     @Test(arguments: [true, false, nil]) func `is not refused for the publisher's old status`(canServe: Bool?) {
         var query = Table.query(from: Table.potsdam, tried: [0], ownRemaining: .zero)
         query.sender = .init(canServe == nil ? nil : Table.id(1).short, canServe: canServe ?? true)
-        let actions = [true, false].map {
+        let choices = [true, false].map {
             Table.router([Table.node(1, Table.dallas, remaining: .zero, isProven: $0)], ownCopy: .complete)
-                .preview(query, at: Table.now).action(hasWaited: false)
+                .preview(query, at: Table.now).choice
         }
-        let back = ClientAction.redirect(Table.id(1), url: "http://192.0.2.1:8080")
-        #expect(actions == (canServe == false ? [.exhausted, .exhausted] : [back, .wait]))
+        let back = Choice.redirect(Table.node(1, Table.dallas, remaining: .zero))
+        #expect(choices == (canServe == false ? [.nobody(.exhausted), .nobody(.exhausted)] : [back, .nobody(.unproven)]))
     }
 }
 

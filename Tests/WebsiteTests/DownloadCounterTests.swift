@@ -2,6 +2,7 @@ import Drawing
 import Edge
 import Primitives
 import Routing
+import Serving
 import Storage
 import Testing
 

@@ -36,17 +36,14 @@ import Testing
             ])
         let overuse = "that address has reached this node's limit for one reader."
         var limited = decision
-        (limited.choice, limited.redirect) = (.here, nil)
         limited.refusedHereUntil = WallTime(milliseconds: 1_700_000_000_000)
         #expect(
             WhyCommand.lines(limited).prefix(2) == [
-                "A reader from 192.0.2.7 (at 52.52,13.40) is sent to attic until 2023-11-14 22:13:20Z: " + overuse,
-                "",
+                "A reader from 192.0.2.7 (at 52.52,13.40) is sent to attic, http://192.0.2.1:8080/f/x/a.mp4.",
+                "This node does not serve that reader until 2023-11-14 22:13:20Z: " + overuse,
             ])
-        limited.candidates[0].isThisNode = true
-        #expect(
-            WhyCommand.lines(limited)[0]
-                == "A reader from 192.0.2.7 (at 52.52,13.40) gets 429 until 2023-11-14 22:13:20Z: " + overuse)
+        (limited.choice, limited.refusal) = (.nobody, RefusalView(status: 429, sentence: "You have had enough."))
+        #expect(WhyCommand.lines(limited)[0] == "A reader from 192.0.2.7 (at 52.52,13.40) gets 429: “You have had enough”.")
         var gone = decision
         (gone.choice, gone.candidates, gone.exclusions) = (.gone, [], [])
         let place = "A reader from 192.0.2.7 (at 52.52,13.40) gets 410: "

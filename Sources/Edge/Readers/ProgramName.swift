@@ -1,3 +1,5 @@
+import Serving
+
 /// The part of a `User-Agent` by which the owner knows a program. It has only letters, digits, spaces, `.`, `-` and `_`, so it means
 /// the same in a terminal, in quotes and on a page.
 struct ProgramName {

@@ -1,12 +1,14 @@
 import Allowance
 import Primitives
 import Routing
+import Serving
 
 /// Who has sent a request. It is found once, and its numbers are hashes.
 struct Reader {
     struct Program {
         let key: UInt64
         let suspicion: HeavyReaders.Suspicion
+        let traits: ClientTraits
     }
 
     let client: IPAddress
@@ -21,6 +23,8 @@ struct Reader {
     let program: Program
     /// Nil unless a foreign site has referred the reader.
     let site: UInt64?
+    /// Such readers are a block of their own, since they cannot go elsewhere as their neighbours can.
+    var needsSureHolder = false
 
     var isCrawler: Bool { program.suspicion == .crawler }
 }

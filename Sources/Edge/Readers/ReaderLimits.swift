@@ -1,6 +1,7 @@
 public import Allowance
 public import Primitives
 import Routing
+import Serving
 import Synchronization
 import Transport
 
@@ -94,10 +95,10 @@ public final class ReaderLimits: Sendable {
     private func program(_ agent: UInt64, of head: borrowing HTTPRequestHead) -> Reader.Program {
         let slot = Int(agent % 2048)
         if let known = state.withLock({ $0.programs[slot] }), known.agent == agent { return known.program }
-        let (kind, name) = (UserAgent(bytes: head.userAgent), ProgramName(head.userAgent))
+        let (traits, name) = (ClientTraits(userAgent: head.userAgent), ProgramName(head.userAgent))
         let program = Reader.Program(
-            key: hash(Array(name.text.utf8)[...]) ^ (kind.isCrawler ? 1 : 0),
-            suspicion: kind.isCrawler ? .crawler : name.isOfPeople ? .none : .usual)
+            key: hash(Array(name.text.utf8)[...]) ^ (traits.contains(.crawls) ? 1 : 0),
+            suspicion: traits.contains(.crawls) ? .crawler : name.isOfPeople ? .none : .usual, traits: traits)
         state.withLock { $0.programs[slot] = (agent, program) }
         return program
     }
@@ -121,20 +122,11 @@ public final class ReaderLimits: Sendable {
         }
     }
 
-    /// - Parameter needsSureHolder: such readers are a block of their own, since they cannot go elsewhere as their neighbours can.
-    func ticket(for reader: Reader, needsSureHolder: Bool, _ file: borrowing RoutingFile, isOwn: Bool)
-        -> ReaderQuotas.Ticket
-    {
+    func ticket(for reader: Reader, _ file: borrowing RoutingFile, isOwn: Bool) -> ReaderQuotas.Ticket {
         var groups = ReaderGroups(
-            address: reader.address, block: needsSureHolder ? ~reader.block : reader.block, isAtPublisher: isOwn)
+            address: reader.address, block: reader.needsSureHolder ? ~reader.block : reader.block, isAtPublisher: isOwn)
         if reader.isCrawler, crawlers != .allow { groups[.crawlers] = 0 }
         if isOwn { (groups[.site], groups[.file]) = (reader.site, hash(file.id.bytes.words.0)) }
-        return ReaderQuotas.Ticket(for: groups, length: file.length)
-    }
-
-    func ticket(forAllReadersOf file: RoutingFile) -> ReaderQuotas.Ticket {
-        var groups = ReaderGroups()
-        groups[.file] = hash(file.id.bytes.words.0)
         return ReaderQuotas.Ticket(for: groups, length: file.length)
     }
 

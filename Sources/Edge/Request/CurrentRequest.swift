@@ -10,9 +10,8 @@ struct CurrentRequest {
     var isUnwanted = false
     /// Set once a response with several ranges has begun.
     var ranges: RangeParts?
-    /// See `yieldToFirstCopy`.
-    var waitsForCopy: UInt8 = 0
-    /// How often a request for a web seed, or for a supporter's copy, has been made to wait.
+    var waitedForCopy = Duration.zero
+    /// How often a request for a web seed has been made to wait.
     var heldTimes = 0
     /// The member that has sent the reader here, and is told what becomes of it.
     var sender: ShortID?

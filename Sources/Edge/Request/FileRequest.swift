@@ -27,7 +27,7 @@ struct FileRequest {
         self.init(for: resource, from: client, isResolved: isResolved)
         if signer != nil { isSample = head.queryValue("sample") != nil }
         guard head.has("range") else { return }
-        let (tag, length, modified) = (resource.tag(for: head), file.length.bytes, resource.modified)
+        let (tag, length, modified) = (resource.tag, file.length.bytes, resource.modified)
         range = head.rangeRequest(for: tag, length: length, modified: modified)
         guard range == .whole, signer == nil, file.own == .complete || file.own == .none,
             let several = head.severalRanges(for: tag, length: length, modified: modified)

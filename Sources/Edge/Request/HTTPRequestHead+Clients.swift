@@ -1,57 +1,44 @@
 import Primitives
 import Routing
+import Serving
+import Transport
 
-// What a request shows of what its client can do.
+// What a request means, given the traits of its client. See Sources/Decisions/0076-Resumed-downloads.md for ranges and dates.
 extension HTTPRequestHead {
     private static let segmentEndings = [".ts", ".m4s", ".cmfv", ".cmfa", ".fmp4"]
 
     var userAgent: ArraySlice<UInt8> { only("user-agent").map { bytes[$0] } ?? [] }
 
-    /// git follows a redirect only for the first request of a clone.
-    var followsRedirects: Bool { !isAgent("git/") && !isAgent("jgit/") }
+    /// Whether the client has been redirected to the same address; see `Verdict.Target.trial`.
+    private var isOnTrial: Bool { traits.contains(.losesRange) && queryValue("rest")?.isEmpty == true }
 
-    /// Whether wget asks for the rest of a file. Without `--continue`, it forgets after a redirect that it has the beginning, and
-    /// reports success with a cut file, or with the whole file appended to that beginning.
-    var mayForgetRange: Bool { method == .get && isAgent("wget/1.") && has("range") && !isWgetOnTrial }
+    /// Whether it has failed that trial.
+    var hasForgottenRange: Bool { isOnTrial && method == .get && !has("range") }
 
-    /// Whether that has happened. See `Connection.tryRedirectOnWget`.
-    var hasForgottenRange: Bool { isWgetOnTrial && method == .get && !has("range") }
+    /// Whether it needs that trial before any other redirect.
+    var mayLoseRange: Bool { traits.contains(.losesRange) && method == .get && has("range") && !isOnTrial }
 
     /// The query as the reader's link has it, without what that redirect has added.
     public var queryOfLink: String? {
-        guard isWgetOnTrial, let text = queryText else { return queryText }
+        guard isOnTrial, let text = queryText else { return queryText }
         let others = text.split(separator: "&", omittingEmptySubsequences: false).filter { $0 != "rest" }
         return others.isEmpty ? nil : others.joined(separator: "&")
     }
 
-    private var isWgetOnTrial: Bool { queryValue("rest")?.isEmpty == true && isAgent("wget/1.") }
-
-    /// wget gives a file the server's date only once it is complete. So a later date in its `If-Modified-Since` may be that of a cut file.
+    /// Whether the date in `If-Modified-Since` may be that of a cut file.
     func mayHaveCutFile(modified: Int64?) -> Bool {
-        guard isAgent("wget"), let modified, let date = date(in: "if-modified-since") else { return false }
+        guard traits.contains(.keepsDates), let modified, let date = date(in: "if-modified-since") else { return false }
         return date > modified
     }
 
-    /// Other programs often read parts of a file of which they have nothing.
-    var asksForRangesToResume: Bool { isAgent("wget") }
+    /// Whether a program that syncs asks for a path, here or before a redirect.
+    func isSyncing(_ link: RequestedLink) -> Bool { traits.contains(.syncs) && (link.isAtPath || queryValue("at") != nil) }
 
-    /// wget gives a saved file the server's date.
-    var keepsDates: Bool { isAgent("wget") }
+    /// Whether a folder's own `index.html` takes the place of its list.
+    var wantsOwnIndex: Bool { !traits.contains(.readsLists) && queryOfLink == nil }
 
-    /// curl does so with `--remote-time`.
-    var mayKeepDates: Bool { isAgent("curl/") }
-
-    /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
-    /// has a `filename`, which version 1.73 takes for the whole path.
-    func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }
-
-    /// Whether a folder's own `index.html` takes the place of its list. A browser could only save that file, and rclone would delete
-    /// its copies of all that it does not name.
-    var wantsOwnIndex: Bool { !isAgent("mozilla/") && !isAgent("rclone/") && queryOfLink == nil }
-
-    /// ffmpeg, and the players that are built on it, keep one connection for the segments of a stream until they are redirected.
     func losesConnection(forFileCalled name: [UInt8]) -> Bool {
-        (isAgent("lavf/") || isAgent("libmpv"))
+        traits.contains(.losesConnection)
             && Self.segmentEndings.contains { name.suffix($0.utf8.count).elementsEqual($0.utf8) }
     }
 
@@ -68,27 +55,23 @@ extension HTTPRequestHead {
             ? .standard : .other
     }
 
-    /// Adds what the client will do with the file, and what the node that has sent it here says.
-    func describe(_ request: FileRequest, in query: inout RoutingQuery) {
-        query.isPlayer = only("sec-fetch-dest").map { matches($0, "video") || matches($0, "audio") } ?? false
-        query.losesConnection = losesConnection(forFileCalled: request.link.name)
-        // Safari and Apple's players begin with these two bytes.
-        query.wantsAllParts = request.bytes == 0..<2
-        guard !query.tried.isEmpty else { return }
-        let back = queryValue("back").flatMap { WayBack(text($0)) }
-        // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
-        if request.bytes.lowerBound == 0 { query.wayBack = back }
-        guard query.tried.count == 1, queryValue("via") != nil else { return }
-        query.sender = RoutingQuery.Sender(node(in: "from") ?? back?.node, canServe: queryValue("full") == nil)
-    }
-
-    private func isAgent(_ start: StaticString) -> Bool {
-        guard let agent = only("user-agent") else { return false }
-        return matches(agent.prefix(start.utf8CodeUnitCount), start)
+    /// Programs such as pacman add an ending to the address that they were sent to, and mean a neighbour of the path
+    /// that they have asked for. So a redirect's address ends with that path.
+    /// - Returns: the path that the request means, if it is of this kind.
+    func neighbour(of link: RequestedLink) -> [UInt8]? {
+        guard let path = decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
+            name.count > link.name.count, name.starts(with: link.name)
+        else { return nil }
+        return path
     }
 
     /// A node in a parameter of a redirect.
     func node(in parameter: StaticString) -> ShortID? {
         queryValue(parameter).flatMap { UInt64(text($0), radix: 16) }.map { ShortID($0) }
+    }
+
+    /// The nodes that the reader has been sent to for this file, if its token is valid.
+    func tried(for file: FileID, _ services: EdgeServices) -> [ShortID] {
+        queryValue("via").map { services.via().tried(in: text($0), for: file, at: services.wallTime()) } ?? []
     }
 }

@@ -1,3 +1,5 @@
+public import Serving
+
 /// The head of one HTTP/1.1 request (RFC 9112). It is parsed strictly. The standard permits servers to accept some
 /// malformed requests. This parser refuses them, because a proxy could interpret them differently from this server.
 ///
@@ -35,6 +37,8 @@ public struct HTTPRequestHead: Sendable {
     public internal(set) var keepsAlive = false
     /// The client waits for `100 Continue` before it sends the body.
     public internal(set) var expectsContinue = false
+    /// The server sets these once it knows the client.
+    public internal(set) var traits: ClientTraits = []
 
     var bytes: [UInt8] = []
     var fields: [Field] = []

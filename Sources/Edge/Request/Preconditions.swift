@@ -8,25 +8,26 @@ struct EntityTag: Sendable {
     func isAmong(_ list: some Sequence<ArraySlice<UInt8>>, weakly: Bool) -> Bool {
         for item in list {
             if item.elementsEqual("*".utf8) { return true }
-            if matches(weakly ? Self.opaque(item) : item) { return true }
+            if weakly ? Self.opaque(item).contains(where: matches(opaque:)) : matches(item) { return true }
         }
         return false
     }
 
-    /// Removes the marks of a weak tag: the prefix `W/`, and the suffix that web servers such as Apache add when they
-    /// compress (`"<FileID>-gzip"`).
-    private static func opaque(_ tag: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-        let tag = tag.starts(with: "W/".utf8) ? tag.dropFirst(2) : tag
-        guard tag.last == UInt8(ascii: "\""), let hyphen = tag.firstIndex(of: UInt8(ascii: "-")) else { return tag }
-        return tag[..<hyphen] + [UInt8(ascii: "\"")]
+    /// The texts in quotes, without the suffix that web servers such as Apache add when they compress (`"<FileID>-gzip"`). There are
+    /// several if a program has saved the tags of a redirect and of the file, and sends them as one.
+    private static func opaque(_ item: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+        let parts = item.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
+        return stride(from: 1, to: parts.count - 1, by: 2).map { parts[$0].prefix { $0 != UInt8(ascii: "-") } }
     }
 
     func matches(_ tag: ArraySlice<UInt8>) -> Bool {
-        guard tag.count == 54, tag.first == UInt8(ascii: "\""), tag.last == UInt8(ascii: "\"") else { return false }
+        tag.first == UInt8(ascii: "\"") && tag.last == UInt8(ascii: "\"") && matches(opaque: tag.dropFirst().dropLast())
+    }
+
+    private func matches(opaque text: ArraySlice<UInt8>) -> Bool {
         // Entity tags are compared byte by byte. This server writes FileIDs in lower case, so a tag in upper case is a
         // different tag.
-        let text = tag.dropFirst().dropLast()
-        return text.allSatisfy { HTTPRequestHead.lowercase($0) == $0 } && FileID(base32: text) == file
+        text.count == 52 && text.allSatisfy { HTTPRequestHead.lowercase($0) == $0 } && FileID(base32: text) == file
     }
 }
 
@@ -61,12 +62,6 @@ extension HTTPRequestHead {
         let result = precondition(for: file, modified: modified)
         // `If-Modified-Since` applies only to reading.
         return result == .met || result == .notModified && list("if-none-match") == nil
-    }
-
-    /// Whether a condition has this file's tag.
-    func names(_ file: FileID) -> Bool {
-        let fields: [StaticString] = ["if-match", "if-none-match", "if-range"]
-        return fields.contains { EntityTag(file: file).isAmong(list($0)?.map { bytes[$0] } ?? [], weakly: true) }
     }
 
     /// The requested part of the file: all of it if an `If-Range` condition fails, or if the method is not GET.

@@ -1,6 +1,7 @@
 import NIOCore
 import Primitives
 import Routing
+import Serving
 
 /// A file as one request has reached it: by which link, at whose cost, within which budget, and with which validators. It is found
 /// once, and all further steps read it.
@@ -66,12 +67,6 @@ final class Resource: Sendable {
         return time.flatMap { $0 <= foundAt.milliseconds ? $0 / 1000 : nil }
     }
 
-    /// The tag with which the request's conditions are compared. Older holders give a source's file its ID as the tag.
-    func tag(for head: HTTPRequestHead) -> FileID {
-        guard let version, !head.names(link.id) else { return link.id }
-        return version.tag
-    }
-
     /// Writes the fields that a response with the file has in common with a 304.
     func writeValidity(into buffer: inout ByteBuffer, isWeak: Bool = false) {
         buffer.writeEntityTag(tag, isWeak: isWeak)
@@ -101,12 +96,13 @@ final class Resource: Sendable {
             || PathFile.isBound(String(decoding: link.name, as: UTF8.self))
     }
 
-    /// Whether this node tries to send the file without asking the router.
-    var isSentHere: Bool {
+    var binding: ReaderRequest.Binding {
         switch link.origin {
-        case .link, .stableName: isWebSeed
-        case .supported: true
-        case .path: file.length <= PathFile.smallLimit && file.own == .complete || isBoundToPath
+        case .link: isWebSeed ? .webSeed : .none
+        case .stableName: .stableName
+        case .supported: .supported
+        case .path(let path) where isBoundToPath: path.mayLeavePath ? .hereFirst : .hereOnly
+        case .path: file.length <= PathFile.smallLimit && file.own == .complete ? .hereFirst : .none
         }
     }
 

@@ -9,8 +9,6 @@ struct RangeParts {
 
     /// electron-updater asks for up to 1,000 at once.
     static let limit = 1024
-    /// Nodes before version 0.5 answer more ranges with the whole file.
-    static let limitOfOlderNodes = 64
 
     let mediaType: String
     /// Of the whole body.

@@ -1,6 +1,7 @@
 import NIOCore
 import Primitives
 import Routing
+import Serving
 import Transport
 
 /// The response that sends a reader to a holder. deploy/manual/http.md has its parameters.
@@ -13,19 +14,10 @@ struct Redirect {
     let url: String
     let tried: [ShortID]
     let isForPart: Bool
-    /// The path that the reader has asked for, here or before a redirect. See `Connection.followNeighbour`.
+    /// The path that the reader has asked for, here or before a redirect. See `HTTPRequestHead.neighbour`.
     let path: [UInt8]?
     /// A request may have waited long for a bucket since its resource was found, and a token holds only for a minute.
     let time: WallTime
-
-    /// What the holder is told of this one reader.
-    struct Notes {
-        var back: WayBack?
-        /// The node to which it is to report what becomes of the reader.
-        var sender: ShortID?
-        /// Whether that node cannot serve the reader, who must then not be sent back.
-        var isFull = false
-    }
 
     /// The head up to the notes.
     fileprivate func writeBeginning(into buffer: inout ByteBuffer, _ tokens: RedirectHistoryTokens, date: [UInt8]) {
@@ -90,7 +82,7 @@ struct RedirectTexts {
 
     /// Writes the head, without the field `Connection` and the empty line.
     mutating func write(
-        _ redirect: Redirect, _ notes: Redirect.Notes, into buffer: inout ByteBuffer,
+        _ redirect: Redirect, _ notes: RedirectNotes, into buffer: inout ByteBuffer,
         tokens: () -> RedirectHistoryTokens
     ) {
         let resource = redirect.resource
@@ -121,7 +113,7 @@ struct RedirectTexts {
     }
 }
 
-extension Redirect.Notes {
+extension RedirectNotes {
     fileprivate func write(into buffer: inout ByteBuffer) {
         if let sender {
             buffer.writeStaticString("&from=")

@@ -163,6 +163,7 @@ extension Exclusion.Reason {
         case .unreached: "is not reached at its address"
         case .cannotAfford(let remaining): "cannot afford it with \(remaining) left"
         case .alreadyTried: "was tried before"
+        case .onlyHTTPS: "can be reached only over HTTPS"
         case .withoutHTTPS: "has no valid certificate for HTTPS"
         case .redirectedEnough: "the client was redirected often enough"
         }

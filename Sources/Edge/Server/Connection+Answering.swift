@@ -3,6 +3,7 @@ import Catalogue
 import NIOCore
 import Primitives
 import Routing
+import Serving
 import Transport
 
 // Determines the requested resource and the sender of a request, and answers the request.
@@ -48,20 +49,22 @@ extension Connection {
     }
 
     /// Answers the request whose head has just been read.
-    /// - Parameter hasWaited: whether the request has already waited for a check of holders.
-    func answer(hasWaited: Bool = false) {
+    ///
+    /// A request for a file passes these phases, each of which may answer it: `answer` finds its target, `answerFile` the file,
+    /// `answer(_:asksForPage:)` what is wanted of that, `answerBytes` checks its conditions, and `serveReader` performs the verdict.
+    func answer() {
         guard isWelcome() else {
             head.keepsAlive = false
             return askToRetry(
                 after: .busyPause, "This node is serving as many clients as it can.", isStranger: isPost)
         }
-        guard !answerProxyCheck(), !answerSiteQuestion(), !refuseForgottenRange() else { return }
+        if isOwnRequest, head.pathText.contains(ProxyEcho.mark) { return answerProxyCheck() }
+        guard !answerSiteQuestion() else { return }
+        if head.hasForgottenRange { return refuseForgottenRange() }
         do throws(HTTPError) {
             let target = try head.target(decodingInto: &decodedPath)
-            if target == .nothing, followStableName(hasWaited: hasWaited) { return }
-            if target == .nothing, let (website, segments) = websiteTarget {
-                return answer(path: segments, of: website)
-            }
+            if target == .nothing, let request = requestByStableName { return answer(stableName: request) }
+            if target == .nothing, websiteTarget != nil { return passToWebsite() }
             if target == .nothing, head.method == .put, services.website != nil {
                 throw HTTPError(
                     .methodNotAllowed, "This node has no such account; begin the path with the name of yours.")
@@ -96,6 +99,14 @@ extension Connection {
             head.keepsAlive = head.keepsAlive && head.contentLength == 0
             refuse(error, isStranger: isPost)
         }
+    }
+
+    /// Programs show only the status line of an error.
+    private func refuseForgottenRange() {
+        let reason: StaticString = "The download has to move to another server; use wget --continue"
+        // An unread body must not be taken for the next request.
+        head.keepsAlive = head.keepsAlive && head.contentLength == 0
+        respond(.conflict, phrase: reason, text: "\(reason).") { $0.write(field: "Access-Control-Allow-Origin: ", "*") }
     }
 
     /// Outside the website, only nodes send POST requests. `receive` answers those that come from members.
@@ -145,7 +156,7 @@ extension Connection {
         if let signer, !services.statementVerifier.isAdmitted(signer) { return answer(partner: signer, at: link) }
         if let signer, let name = head.queryValue("object") { return answer(object: head.text(name), to: signer) }
         let asksForPage =
-            link.name.isEmpty && (head.only("range") == nil && wantsPage || head.isForPreview && mayGetPage)
+            link.name.isEmpty && (head.only("range") == nil && wantsPage || head.traits.contains(.makesPreviews) && mayGetPage)
         if asksForPage, let path = services.website?.page(replacing: link.file, account: head.publishingAccount) {
             return respond(
                 WebResponse(.found, fields: [("Location", path), ("Cache-Control", "no-store")]), traffic: .answers
@@ -168,11 +179,51 @@ extension Connection {
         noteProxy()
         // A member that has posted the same bytes sends its own readers.
         let isOfMember = file.isClaimedByMember && wasRedirected(for: file)
-        if signer == nil, !isOfMember, refuseIfBlocked(by: file.publisher) { return }
-        guard signer != nil || link.isAtPath || !followNeighbour(of: file, at: link) else { return }
+        if signer == nil, !isOfMember, gate.isBlocked(head, by: file.publisher) { return refuse(Refusal(.blocked)) }
+        if signer == nil, !link.isAtPath, let path = head.neighbour(of: link), let url = url(of: path, by: file.publisher) {
+            return redirect(to: url, path: path)
+        }
         let resource = Resource(file, at: link, for: signer, head, shared)
-        guard asksForPage || !findMirrors(of: resource, outcome: outcome) else { return }
+        if !asksForPage, current.mirrors == nil, mayHaveMirrors(resource),
+            let wish = MirrorWish(for: resource, at: decodedPath, head, isSecure: isSecure, gate)
+        {
+            return findMirrors(for: wish, resource, outcome)
+        }
         answer(resource, asksForPage: asksForPage, isResolved: outcome != nil)
+    }
+
+    func mayHaveMirrors(_ resource: Resource) -> Bool {
+        services.mirrors?.mayHave(resource.file) { resource.link.isAtPath ? decodedPath : nil } == true
+    }
+
+    /// The request is then answered anew.
+    private func findMirrors(for wish: MirrorWish, _ resource: Resource, _ outcome: LookUpOutcome?) {
+        ask { [backend = services.mirrors] in
+            await backend?.links(for: wish)
+        } then: { connection, links in
+            let mirrors = RequestMirrors(links, for: wish, resource, connection.head)
+            connection.current.mirrors = mirrors
+            guard let earlier = mirrors.earlier else { return connection.answerFile(resource.link, outcome: outcome) }
+            connection.redirect(
+                FileRequest(connection.head, for: resource, from: connection.client, isResolved: true), to: earlier,
+                for: wish)
+        }
+    }
+
+    /// A supporter sends only a file's bytes. For all else, the reader goes back to the publisher.
+    private func answer(_ supported: SupportedFile, at link: RequestedLink) {
+        var link = link
+        link.origin = .supported(home: supported.home)
+        let home: Verdict.Target = head.mayLoseRange ? .trial : .publisher
+        guard let file = supported.file, !link.name.isEmpty,
+            case let resource = Resource(file, at: link, head, shared),
+            resource.kind == .bytes, resource.refusal == nil, !link.namesCompanion(ofFileCalled: [file.name]),
+            head.neighbour(of: link) == nil
+        else { return redirect(to: home, home: supported.home) }
+        noteProxy()
+        guard !gate.isBlocked(head, by: file.publisher) else { return refuse(Refusal(.blocked)) }
+        guard !currentReader.isCrawler else { return redirect(to: home, home: supported.home) }
+        answerBytes(of: resource)
     }
 
     private func answer(_ resource: Resource, asksForPage: Bool, isResolved: Bool) {
@@ -210,7 +261,8 @@ extension Connection {
 
     /// - Parameter isResolved: see `FileRequest`.
     func answerBytes(of resource: Resource, isResolved: Bool = true) {
-        switch head.precondition(for: resource.tag(for: head), modified: dateForConditions(on: resource)) {
+        let modified = current.mirrors?.date(forConditionsOf: head, on: resource) ?? resource.modified
+        switch head.precondition(for: resource.tag, modified: modified) {
         case .failed:
             return respond(.preconditionFailed, text: "The condition of the request is not met.") {
                 $0.writeEntityTag(resource.tag)
@@ -223,8 +275,6 @@ extension Connection {
         case .met: break
         }
         let request = FileRequest(head, for: resource, from: client, isResolved: isResolved)
-        // Programs take 416 to mean that they have all of the file.
-        guard !refuseOtherVersion(of: request) else { return }
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")
@@ -234,7 +284,7 @@ extension Connection {
                 $0.writeSharing()
             }
         }
-        if request.isForWebSeed, isRefusedFallback {
+        if request.isForWebSeed, head.queryValue("fallback") != nil, !head.traits.contains(.needsWebSeed) {
             return refuse(HTTPError(.notFound, "This node is a seed for your client, and no web seed."))
         }
         if resource.signer != nil { serveMember(request) } else { serveReader(request) }
@@ -248,11 +298,7 @@ extension Connection {
         return !wasRedirected(for: file)
     }
 
-    private func wasRedirected(for file: RoutingFile) -> Bool {
-        head.queryValue("via").map {
-            !services.via().tried(in: head.text($0), for: file.id, at: services.wallTime()).isEmpty
-        } ?? false
-    }
+    private func wasRedirected(for file: RoutingFile) -> Bool { !head.tried(for: file.id, services).isEmpty }
 
     /// The file that the link leads to. Readers need the key of a private file. Permitted holders need no key: they
     /// request the file by the ID that nodes use for it.
@@ -273,7 +319,26 @@ extension Connection {
                 after: .seconds(pause.secondsRoundedUp), "This node does not know yet whether this file exists.")
         case nil: guard shared.negativeCache.contains(id, at: services.now()) else { return lookUp(link) }
         }
-        refuse(HTTPError(.notFound, "No node of this network knows this file."))
+        refuse(Refusal(.unknown))
+    }
+
+    /// Asks the nodes that may know the file's holders (its trackers), then answers.
+    private func lookUp(_ link: RequestedLink) {
+        let prefix = settings.trustedProxies.sitePrefix(of: client, from: peer)
+        switch shared.lookUps.take(for: prefix) {
+        case .taken: break
+        case .partyFull:
+            shared.count(.lookUps)
+            return askToRetry(
+                .tooManyRequests, after: .busyPause,
+                "Your network is asking for too many unknown files at once.")
+        case .full:
+            shared.count(.lookUps)
+            return askToRetry(after: .busyPause, "This node is looking for too many files at once.")
+        }
+        let lookUps = shared.lookUps
+        loop.scheduleTask(in: .nanoseconds(settings.lookUpPause.wholeNanoseconds)) { lookUps.giveBack(for: prefix) }
+        wait(for: link)
     }
 
     // MARK: Members
@@ -291,29 +356,23 @@ extension Connection {
     /// Sends file bytes to a member that makes a copy, or refuses. A member is never redirected, since it has to know
     /// which node sent the bytes.
     private func serveMember(_ request: FileRequest) {
-        guard !services.allowance.isSuspended else { return refuseSuspended() }
+        guard !services.allowance.isSuspended else { return refuse(Refusal(.suspended)) }
         guard request.file.own.covers(request.bytes) else {
             return refuse(HTTPError(.notFound, "This node does not have these bytes yet."))
         }
-        do throws(SendFailure) {
-            try send(request)
-        } catch {
-            refuseMember(because: error)
-        }
+        do throws(Obstacle) { try send(request) } catch { refuse(Refusal(error)) }
     }
 
-    func refuseMember(because failure: SendFailure) {
-        switch failure {
-        case .unreadable: refuseUnreadable()
-        case .noMemory: refuseWithoutMemory()
-        case .overQuota(_, let pause, let sentence): askToRetry(.tooManyRequests, after: pause, sentence)
-        case .unaffordable:
-            if services.allowance.cannotLease { return refuseWithoutLease() }
-            askToRetry(after: .busyPause, "This node has no allowance left for copies.")
+    /// A supporter may copy what it was offered, and a publisher may measure its supporter's line.
+    private func answer(partner: NodeID, at link: RequestedLink) {
+        let (support, isSample) = (services.support, head.queryValue("sample") != nil)
+        let file =
+            isSample
+            ? support?.supported(link.id, isSecure: false)?.file.flatMap { $0.publisher == partner ? $0 : nil }
+            : services.routing.file(link.id).flatMap { support?.mayCopy($0.id, to: partner) == true ? $0 : nil }
+        guard let file, !file.id.isPrivate, file.permittedServers == .network else {
+            return refuse(HTTPError(.forbidden, "This node has not offered this file to your node."), isStranger: true)
         }
-    }
-
-    func refuseUnreadable() {
-        askToRetry(after: .unreachablePause, "This node cannot read the file now.")
+        answerBytes(of: Resource(file, at: link, for: partner, head, shared))
     }
 }

@@ -16,18 +16,13 @@ extension Connection {
         }
     }
 
-    /// Answers a request by which this node checks the proxy in front of it. Returns false for all other requests.
-    func answerProxyCheck() -> Bool {
-        guard isOwnRequest, head.pathText.contains(ProxyEcho.mark) else { return false }
+    /// Answers a request by which this node checks the proxy in front of it.
+    func answerProxyCheck() {
         waiveOwnRequestCost()
-        if head.pathText.hasSuffix(ProxyEcho.largePath), isOnThisMachine {
-            testBuffers()
-            return true
-        }
+        if head.pathText.hasSuffix(ProxyEcho.largePath), isOnThisMachine { return testBuffers() }
         respond(.ok, text: ProxyEcho(path: head.pathText, proxy: peer, namesClient: head.namesClient).text) {
             $0.write(field: "Cache-Control: ", "no-store")
         }
-        return true
     }
 
     /// Tests whether the proxy in front of this node buffers whole responses. The proxy's client is also this node, and

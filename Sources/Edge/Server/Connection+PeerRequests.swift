@@ -4,6 +4,7 @@ import NIOCore
 import Overlay
 import Primitives
 import Routing
+import Serving
 import Transport
 
 /// A node's request whose head was read, but whose body has not arrived completely.

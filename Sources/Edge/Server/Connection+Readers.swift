@@ -1,187 +1,90 @@
 import Allowance
 import NIOCore
+import Overlay
 import Primitives
-public import Routing
+import Routing
+import Serving
 import Transport
 
-// Readers are served here, redirected to a better holder, or asked to retry later.
+// Gets a reader's verdict from `Serving`, and performs it.
 extension Connection {
-    func serveReader(_ request: FileRequest) {
-        // The file exists even if nobody can send it now, and another holder might describe it differently.
-        if head.method == .head, head.isSyncing(request.link), (try? send(request)) != nil { return }
-        if let renewal = request.resource.budgetRenewal(shared) {
-            let pause = max(.seconds(1), renewal - services.wallTime())
-            return askToRetry(
-                after: pause,
-                "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
-        }
-        if yieldToFirstCopy(request) { return }
-        if request.resource.isSentHere { return sendToReader(request) }
-        let limit = limit(on: request)
-        let (response, query, notes) = route(request, limit)
-        guard response == .serve else { return respond(response, to: request, query, notes, because: limit) }
-        sendToReader(request)
-    }
-
-    /// Chooses another holder, because this node cannot send the file after all.
-    func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
-        if let home = request.resource.home { return sendBack(to: home) }
-        if failure == .unaffordable, yieldToFirstCopy(request) { return }
-        guard !request.isForWebSeed else {
-            if failure == .unaffordable, current.heldTimes == 0, !currentReader.isCrawler {
-                services.routing.traffic.turnedAway(from: request.file.id)
-            }
-            return holdWebSeedRequest()
-        }
-        guard !request.resource.isBoundToPath || request.resource.path?.mayLeavePath == true else {
-            noteFurtherProxy(after: failure)
-            return refuseAtPath(request, because: failure)
-        }
-        let (response, query, notes) = route(request, failure, isSecondTry: true)
-        respond(response, to: request, query, notes, because: failure)
-    }
-
-    /// - Parameter failure: why this node does not send the file, if it has it.
-    private func respond(
-        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: Redirect.Notes,
-        because failure: SendFailure?
-    ) {
-        if let failure { noteFurtherProxy(after: failure) }
-        switch (response, failure) {
-        case (.redirect, _), (.wait, .overQuota?), (.wait, .noMemory?), (_, nil), (_, .unaffordable?):
-            respond(response, to: request, query, notes)
-        case (_, .unreadable?): refuseUnreadable()
-        case (_, .noMemory?): refuseWithoutMemory()
-        case (_, .overQuota(let reason, let pause, let sentence)?):
-            noteRefusal(reason)
-            askToRetry(.tooManyRequests, after: pause, sentence)
+    /// - Parameter obstacle: set if this node was chosen, and cannot send the file after all.
+    func serveReader(_ request: FileRequest, after obstacle: Obstacle? = nil) {
+        var reader = ReaderRequest(request, head, by: currentReader, arrival, shared)
+        (reader.obstacle, reader.hasFailed, reader.mayWaitForMove) = (obstacle, obstacle != nil, mayWaitForMove)
+        var gate = gate
+        let verdict = gate.verdict(on: &reader, reserving: head.method == .get ? request.bytesToReserve : nil)
+        current.reader = gate.reader
+        report(reader, request)
+        switch verdict {
+        case .serve where reader.binding == .stableName: passToWebsite()
+        case .serve: sendToReader(request)
+        case .redirect(.holder(let node, let url, let notes)):
+            redirect(request, to: node, at: url, after: reader.query.tried, notes)
+        case .redirect(let target): redirect(to: target, home: request.resource.home)
+        case .wait(.holders): wait(for: request.link)
+        case .wait(.copy(let pause)):
+            current.waitedForCopy += pause
+            answerAgain(after: pause)
+        case .wait(.room): holdWebSeedRequest()
+        case .refuse(let obstacle): refuse(obstacle, to: reader, request)
         }
     }
 
-    private func noteFurtherProxy(after failure: SendFailure) {
-        guard case .overQuota = failure, isFromProxy || head.addressFromCDN != nil, head.namesReader(behind: client)
-        else { return }
-        services.reportProxies(.further(client))
+    var arrival: Arrival {
+        let isFromProxy = isFromProxy
+        return Arrival(
+            place: place(of: client), isSecure: isSecure, port: head.linkPort(at: localPort, isFromProxy: isFromProxy),
+            carried: isFromProxy ? .zero : carried, mirrors: current.mirrors?.links ?? [],
+            waitedForCopy: current.waitedForCopy)
     }
 
-    private func respond(
-        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: Redirect.Notes
-    ) {
-        switch response {
-        case .redirect(let node, let url): redirect(request, to: node, at: url, after: query.tried, notes)
-        case .wait: wait(for: request.link)
-        case .notFound where mayWaitForMove, .retry where mayWaitForMove: wait(for: request.link)
-        case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
-        case .gone(let reason): refuse(HTTPError(reason))
-        case .serve, .exhausted:
-            noteFailure(of: request, query)
-            refuseExhausted(request, query)
-        case .retry(let pause, let reason):
-            noteFailure(of: request, query)
-            askToRetry(after: pause, "\(reason.sentence).")
+    func query(for request: FileRequest) -> RoutingQuery { RoutingQuery(request, head, arrival, services) }
+
+    /// Tells the rest of the node what the verdict has shown.
+    private func report(_ reader: ReaderRequest, _ request: FileRequest) {
+        if !reader.holdersToCheck.isEmpty {
+            services.backend.redirecting(to: reader.holdersToCheck, ByteCount(request.bytes.count))
         }
-    }
-
-    private func noteFailure(of request: FileRequest, _ query: RoutingQuery) {
-        guard request.file.publisher == services.own, head.method == .get, !request.isLinkCheck, !query.isCrawler
-        else { return }
-        services.routing.failingFiles.note(request.file.id, at: services.now())
-    }
-
-    /// Refuses the reader, and says when a holder might be able to afford the file.
-    private func refuseExhausted(_ request: FileRequest, _ query: RoutingQuery) {
-        guard !services.allowance.cannotLease else { return refuseWithoutLease() }
-        guard !services.allowance.isSuspended else { return refuseSuspended() }
-        guard !query.isCrawler else {
-            noteRefusal(.crawler)
-            return askToRetry(
-                .tooManyRequests, after: .seconds(86_400), "The file's publisher has nothing left for crawlers.")
-        }
-        let isPromised = isPromised(request, query)
-        // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
-        if head.method != .head, !request.isLinkCheck {
+        if reader.demand != .none, reader.binding != .hereOnly, current.heldTimes == 0 {
             services.routing.traffic.turnedAway(from: request.file.id)
-            request.resource.path?.note(.refused)
         }
-        let untilPeriodEnds = max(.seconds(1), services.untilPeriodEnds())
-        let untilServed = services.routing.untilServed(query, at: services.now())
-        if let untilServed, waitForSupporter(request, for: untilServed) { return }
-        if isPromised {
-            // Another copy of the file may be complete before the downloads in progress end.
-            askToRetry(
-                after: min(.unreachablePause, untilPeriodEnds, untilServed ?? .unreachablePause),
-                "The rest of this node's allowance is reserved for downloads in progress; try again when some end.")
-        } else if let untilServed {
-            askToRetry(
-                after: min(untilServed, untilPeriodEnds),
-                "The nodes that have this file are busy with other readers; try again in a moment.")
-        } else if services.routing.noteRefusal(ifForLackOfHTTPS: query, at: services.now()) {
-            let pause = min(.seconds(3600), untilPeriodEnds)
-            askToRetry(
-                after: pause,
-                "The nodes that could still send this file have no certificate for https; tell its publisher, or try again in \(Self.text(pause))."
-            )
-        } else if current.mirrors?.exist == true {
-            guard !refuseToSendCutFileOn(request) else { return }
-            let pause = min(.seconds(300), untilPeriodEnds)
-            askToRetry(
-                after: pause,
-                "\(Unavailability.exhausted.sentence), and no mirror can send it to you now; try again in \(Self.text(pause))."
-            )
-        } else {
-            let untilRenewed = untilAffordable(request)
-            let pause = max(.seconds(1), min(untilRenewed, services.routing.untilLent(query) ?? untilRenewed))
-            askToRetry(
-                after: pause,
-                "\(Unavailability.exhausted.sentence); try again in \(Self.text(pause)).")
+        if reader.demand == .refused { request.resource.path?.note(.refused) }
+        if reader.obstacle?.isOfReader == true, isFromProxy || head.addressFromCDN != nil, head.namesReader(behind: client) {
+            services.reportProxies(.further(client))
+        }
+        guard reader.isDownload, reader.query.sender != nil, head.queryValue("direct") == nil else { return }
+        current.witnessAgainst = reader.witnessAgainst
+        if request.bytes.lowerBound == 0, current.sender == nil, let sender = head.node(in: "from") {
+            current.sender = sender
+            services.routing.note(.arrived, with: sender)
         }
     }
 
-    /// Counts what this node keeps from its own file too. What it keeps from those of others shrinks with time; see `untilLent`.
-    func untilAffordable(_ request: FileRequest) -> Duration {
-        let isOwn = request.file.publisher == services.own
-        let withheld = isOwn ? services.routing.withheld(from: request.file, isCopy: false) : .zero
-        return services.untilAffordable(ByteCount(request.bytes.count) + withheld)
+    /// Call this when a response with bytes of a file has ended, or one of its several parts.
+    func noteEnd(of request: FileRequest, sent: Int64, isComplete: Bool) {
+        carried += ByteCount(sent)
+        guard !isComplete || current.ranges?.isAtEnd != false else { return }
+        if let sender = current.sender.take() { services.routing.note(.ended(isComplete: isComplete), with: sender) }
+        if let holder = current.witnessAgainst.take(), isComplete {
+            services.routing.note(.witnessed(network: request.client.network), with: holder)
+        }
     }
 
-    /// Whether this node could serve the request if no allowance were reserved for other downloads. If so, the client
-    /// should retry soon, since these downloads may end early.
-    private func isPromised(_ request: FileRequest, _ query: RoutingQuery) -> Bool {
-        let usage = services.allowance.usage
-        guard usage.reserved != .zero else { return false }
-        let size = Int64(request.bytes.count)
-        // Every response head takes less than 2048 bytes.
-        let around = ByteCount(opening + cost.ahead(size + 2048) - size)
-        var query = query
-        query.ownRemaining = max(.zero, usage.limits.room(for: .serving, beside: usage.spent) - around)
-        return services.routing.preview(query, at: services.now()).choice == .here
-    }
+    // MARK: Redirects
 
-    /// Formats a pause for people, rounded up: `"13 hours"`.
-    private static func text(_ pause: Duration) -> String {
-        let seconds = pause.wholeMilliseconds / 1000
-        if seconds == 1 { return "1 second" }
-        let units: [(name: String, length: Int64)] = [("days", 86_400), ("hours", 3600), ("minutes", 60)]
-        let unit = units.first { seconds > $0.length * 2 } ?? ("seconds", 1)
-        return "\((seconds + unit.length - 1) / unit.length) \(unit.name)"
-    }
-
-    func redirect(
-        _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
+    private func redirect(
+        _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: RedirectNotes
     ) {
-        guard !refuseToSendCutFileOn(request), !tryRedirectOnWget() else { return }
-        loseSight(of: request)
         if let mirrors = current.mirrors, let link = mirrors[node] {
             return redirect(request, to: link, for: mirrors.wish)
         }
-        let (resource, size) = (request.resource, Int64(request.bytes.count))
-        if head.method == .get, node != services.own {
-            if let budget = resource.budget { services.budgets?.redirected(size, of: budget, to: node) }
-            if tried.isEmpty, resource.file.publisher == services.own {
-                services.readers.count(
-                    .redirected(ByteCount(request.likelySize)), for: currentReader, head, length: resource.file.length,
-                    at: resource.foundAt)
-            }
+        let resource = request.resource
+        if head.method == .get, node != services.own, tried.isEmpty, resource.file.publisher == services.own {
+            count(.redirected(ByteCount(request.likelySize)), length: resource.file.length)
+        }
+        if head.method == .get, node != services.own, let budget = resource.budget {
+            services.budgets?.redirected(Int64(request.bytes.count), of: budget, to: node)
         }
         let path = resource.link.isAtPath ? decodedPath : head.decodedQueryValue("at")
         respond(
@@ -190,64 +93,130 @@ extension Connection {
                 isForPart: head.queryValue("part") != nil, path: path, time: services.wallTime()), notes)
     }
 
-    /// Asks the nodes that may know the file's holders (its trackers), then answers.
-    func lookUp(_ link: RequestedLink) {
-        let prefix = settings.trustedProxies.sitePrefix(of: client, from: peer)
-        switch shared.lookUps.take(for: prefix) {
-        case .taken: break
-        case .partyFull:
-            shared.count(.lookUps)
-            return askToRetry(
-                .tooManyRequests, after: .busyPause,
-                "Your network is asking for too many unknown files at once.")
-        case .full:
-            shared.count(.lookUps)
-            return askToRetry(after: .busyPause, "This node is looking for too many files at once.")
+    /// Keeps the query. So a publisher finds its own token in `via`, and does not choose this supporter again.
+    func redirect(to target: Verdict.Target, home: String?) {
+        guard target == .trial else {
+            return redirect(to: (home ?? "") + head.pathText + (head.queryText.map { "?" + $0 } ?? ""))
         }
-        let lookUps = shared.lookUps
-        loop.scheduleTask(in: .nanoseconds(settings.lookUpPause.wholeNanoseconds)) { lookUps.giveBack(for: prefix) }
-        wait(for: link)
+        // An existing site drops the query of a request that it hands over.
+        let first = mayBeProxy ? try? head.segments().first : nil
+        let mayBeOldLink = first.map { services.paths?.hasPaths(below: $0) == true && !isOfMember($0) } == true
+        let address = mayBeOldLink ? services.url() + head.pathText : ""
+        redirect(to: address + "?" + (head.queryText.map { $0 + "&" } ?? "") + "rest")
     }
+
+    func redirect(to url: String, path: [UInt8] = []) {
+        respond(bare: .found, contentLength: 0) {
+            $0.writeStaticString("Location: ")
+            $0.write(url: url.utf8)
+            $0.write(encodingPath: path)
+            $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
+        }
+    }
+
+    /// A mirror sends no reader back, so it is asked first. If it fails, another holder is chosen.
+    func redirect(_ request: FileRequest, to link: MirrorLink, for wish: MirrorWish) {
+        ask { [backend = services.mirrors] in
+            await backend?.admit(wish, to: link) == true
+        } then: { connection, isAdmitted in
+            guard !isAdmitted else { return connection.send(request, to: link) }
+            connection.current.mirrors?.doubt(link)
+            connection.serveReader(request)
+        }
+    }
+
+    private func send(_ request: FileRequest, to link: MirrorLink) {
+        if head.method == .get, request.file.publisher == services.own {
+            count(.redirected(ByteCount(request.likelySize)), length: request.file.length)
+            services.downloads?.count(
+                ReaderDownload(request, head, isLaterPart: false), sent: request.likelySize, byMirror: link.offer.id)
+        }
+        respond(.found, text: String("\(Redirect.body)".dropLast())) {
+            $0.write(field: "Location: ", link.url.utf8)
+            $0.write(field: "Cache-Control: ", "no-store")
+            // Web space often refuses links from other sites.
+            $0.write(field: "Referrer-Policy: ", "no-referrer")
+            $0.write(field: "Access-Control-Allow-Origin: ", "*")
+            $0.writeEntityTag(request.resource.tag)
+        }
+    }
+
+    // MARK: Waits
 
     /// Delays the answer until a holder can serve the client, or until it is clear that none will. For a file that is
     /// already known, the trackers are not asked.
     func wait(for link: RequestedLink) {
-        let backend = services.backend
         current.waits += 1
-        ask {
+        ask { [backend = services.backend] in
             await backend.resolve(link.file)
         } then: { connection, outcome in
-            connection.answerFile(link, outcome: outcome)
+            guard case .stableName = link.origin else { return connection.answerFile(link, outcome: outcome) }
+            connection.answer()
+        }
+    }
+
+    func answerAgain(after pause: Duration) {
+        ask {
+            _ = try? await Task.sleep(for: pause)
+        } then: { connection, _ in
+            if connection.current.heldTimes > 0, connection.reader.inputEnded { connection.linger() } else { connection.answer() }
         }
     }
 
     /// One wait is not enough, since the move may take the holder away just as that wait ends.
     var mayWaitForMove: Bool { current.waits < 2 && services.moves?.isSettling == true }
-}
 
-extension HTTPError {
-    /// The response for a file that is no longer offered.
-    public init(_ reason: GoneReason) {
-        let status =
-            switch reason {
-            case .withdrawn, .expired, .denied: HTTPStatus.gone
-            case .blocked: HTTPStatus.unavailableForLegalReasons
-            }
-        self.init(status, "\(reason)")
-        goneReason = reason
-    }
-}
+    // MARK: Refusals
 
-extension Unavailability {
-    fileprivate var sentence: String {
-        switch self {
-        case .exhausted: "Every node that has this file has used up its allowance"
-        case .redirectedEnough: "The nodes that you were sent to cannot send this file; open the original link again"
-        case .filling: "No node that could send this file now has all of it"
-        case .unproven: "The nodes that have this file have not proven their addresses yet"
-        case .passedOver: "The nodes that have this file do not answer now"
-        case .withoutHTTPS: "No node that has this file, and can send it now, can be reached over https"
-        case .unreachable: "No node that has this file can be reached now"
+    private func refuse(_ obstacle: Obstacle, to reader: ReaderRequest, _ request: FileRequest) {
+        let size = Int64(request.bytes.count)
+        let refusal = gate.refusal(for: obstacle, to: reader) {
+            // Every response head takes less than 2048 bytes.
+            $0.overhead = ByteCount(opening + cost.ahead(size + 2048) - size)
+            ($0.hasMirrors, $0.isUnposted) = (current.mirrors?.exist == true, request.resource.isUnposted)
         }
+        services.routing.note(refusal, to: reader, isOwn: request.file.publisher == services.own, at: services.now())
+        refuse(refusal)
+    }
+
+    /// Writes out every refusal of a file.
+    func refuse(_ refusal: Refusal) {
+        if let reason = EdgeCounts.Reason(refusal.obstacle), isFromReader {
+            shared.count(reason)
+            current.isUnwanted = reason != .requestsOfPrefix
+            if current.isUnwanted { count(.refused, length: .zero) }
+        }
+        guard refusal.obstacle != .blocked else {
+            // An existing site sends the file itself after a 403.
+            return respond(head.has("potluck-site") ? .notAcceptable : .forbidden, text: refusal.sentence) {
+                $0.write(field: "Cache-Control: ", "no-store")
+            }
+        }
+        let error = HTTPError(refusal)
+        if let pause = error.pause { askToRetry(error.status, after: pause, error.sentence) } else { refuse(error) }
+    }
+
+    // MARK: The reader
+
+    var currentReader: Reader {
+        current.reader ?? services.readers.reader(of: head, client, from: peer, settings.trustedProxies)
+    }
+
+    var gate: ReaderGate { ReaderGate(reader: currentReader, shared: shared) }
+
+    func count(_ event: HeavyReaders.Event, length: ByteCount) {
+        services.readers.count(event, for: currentReader, head, length: length, at: services.wallTime())
+    }
+
+    func count(sent: Int64, of file: RoutingFile) {
+        count(file.publisher == services.own ? .sent(ByteCount(sent)) : .lent(ByteCount(sent)), length: file.length)
+    }
+
+    func place(of client: IPAddress) -> Place? {
+        guard client == peer else { return services.place(client) }
+        if let peerPlace { return peerPlace }
+        let place = services.place(client)
+        peerPlace = .some(place)
+        return place
     }
 }

@@ -2,6 +2,7 @@ import Allowance
 import NIOCore
 import Primitives
 import Routing
+import Serving
 import Transport
 
 /// A response that waits until the allowance record on disk counts its cost as spent. The cost is already reserved.
@@ -79,7 +80,7 @@ extension Connection {
             from: start, bodyLength: head.method == .head ? 0 : body.count, status, traffic, isStranger: isStranger)
     }
 
-    func respond(_ redirect: Redirect, _ notes: Redirect.Notes) {
+    func respond(_ redirect: Redirect, _ notes: RedirectNotes) {
         let start = outgoing.writerIndex
         rounds.redirects.write(redirect, notes, into: &outgoing) { services.via() }
         outgoing.endHead(contentLength: nil, keepsAlive: !isLast)
@@ -126,21 +127,6 @@ extension Connection {
     ) {
         guard !isWebSeedRequest else { return holdWebSeedRequest() }
         respond(HTTPError(status, text, pause: pause), isStranger: isStranger) { writePause(pause, into: &$0) }
-    }
-
-    /// The response while the allowance record cannot be written to disk.
-    func refuseWithoutLease() {
-        askToRetry(after: .unreachablePause, "This node cannot save its allowance record now.")
-    }
-
-    /// The pause is long, because a crowd that came back every few seconds would spend the allowance on handshakes.
-    func refuseWithoutMemory() {
-        askToRetry(after: .unreachablePause, "This node is serving as many readers as it can; try again in a moment.")
-    }
-
-    /// The response while serving clients is suspended.
-    func refuseSuspended() {
-        askToRetry(after: .unreachablePause, "This node serves no files now. Its operator has been told why.")
     }
 
     /// Tells the client when to retry. Programs follow `Retry-After`. Browsers follow `Refresh`, a field that is in no
@@ -191,7 +177,7 @@ extension Connection {
         }
         guard allowance.reserve(size, for: traffic), let bytes = outgoing.getSlice(at: start, length: length) else {
             outgoing.moveWriterIndex(to: start)
-            if allowance.cannotLease, status != .unavailable { return refuseWithoutLease() }
+            if allowance.cannotLease, status != .unavailable { return refuse(Refusal(.noLease)) }
             flush()
             record(status, traffic, sent: .zero, isComplete: false)
             if !refuseThroughSite(status) { linger() }

@@ -3,23 +3,12 @@ import NIOCore
 import Overlay
 import Primitives
 import Routing
+import Serving
 import Transport
-
-/// Why this node does not send a file. In each case, no byte of the response was sent.
-enum SendFailure: Error, Equatable {
-    /// The allowance does not have room for the whole response.
-    case unaffordable
-    /// The file cannot be read.
-    case unreadable
-    /// As many downloads are running as fit into the memory.
-    case noMemory
-    /// The allowance has room, but the reader, its prefix, or a member's branch has reached a limit.
-    case overQuota(EdgeCounts.Reason, pause: Duration, sentence: String)
-}
 
 // Begins and ends responses whose body comes from a file.
 extension Connection {
-    func send(_ request: FileRequest) throws(SendFailure) {
+    func send(_ request: FileRequest) throws(Obstacle) {
         let status = request.range == .whole ? HTTPStatus.ok : .partialContent
         let (mirrors, isNamed) = (
             request.compressed == nil ? mirrorFields(for: request) : [], !head.isSyncing(request.link)
@@ -43,21 +32,22 @@ extension Connection {
         try send(first ?? request, status, after: bytes)
     }
 
-    private func send(_ request: FileRequest, _ status: HTTPStatus, after bytes: ByteBuffer) throws(SendFailure) {
+    private func send(_ request: FileRequest, _ status: HTTPStatus, after bytes: ByteBuffer) throws(Obstacle) {
         let remote = body(for: request)
         guard remote?.isAvailable(request.bytes) != false else { throw .unreadable }
         let reservation = try reserve(for: request)
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
+        let firstCopy = FirstCopy(
+            request, head, hasMirror: current.mirrors?.links.isEmpty == false, waited: current.waitedForCopy, services)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening,
-            withheld: firstCopy(for: request)?.kept
-                ?? services.routing.withheld(from: request.file, isCopy: request.signer != nil),
+            withheld: firstCopy?.kept ?? services.routing.withheld(from: request.file, isCopy: request.signer != nil),
             isInPieces: remote?.mayChange == false,
             allowance: services.allowance)
         guard var budget else {
             reservation.giveBack(sent: 0, shared)
-            throw .unaffordable
+            throw services.allowance.shortage
         }
         skipsLingering = false
         let file: OutgoingFile?
@@ -75,15 +65,17 @@ extension Connection {
             budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
             file?.close()
-            throw .unaffordable
+            throw .account
         }
         flush()
-        noteBeginning(of: request)
         let response = FileResponseSender(
             to: request, on: self, status, head: bytes, file: file,
             remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,
             reservation: reservation, timer: downloadTimer(for: request),
-            countSent: fetched == 0 ? countSent : charging(fetched, to: request, countSent))
+            countSent: fetched == 0 ? countSent : { [gate] in
+                countSent($0, $1)
+                gate.charge(unread: fetched - $0, of: request.file)
+            })
         phase = .sending(response)
         expect(within: settings.paceCheckInterval)
         response.pump()
@@ -101,21 +93,6 @@ extension Connection {
     /// Nil if the file is in the node's own folder.
     private func body(for request: FileRequest) -> (any FileBody)? {
         request.compressed ?? request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
-    }
-
-    /// Bytes that are fetched for a reader who does not take them count against its limit, at what they cost this node.
-    private func charging(_ fetched: Int64, to request: FileRequest, _ countSent: @escaping (Int64, BitRate?) -> Void)
-        -> (Int64, BitRate?) -> Void
-    {
-        { sent, speed in
-            countSent(sent, speed)
-            self.charge(unread: fetched - sent, of: request.file)
-        }
-    }
-
-    func charge(unread count: Int64, of file: RoutingFile) {
-        let (ticket, cost) = (ticket(for: file), services.allowance.cost(ofFetching: max(0, count)))
-        services.readers.withQuotas { $0.settle(ticket, sent: cost) }
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {
@@ -180,18 +157,10 @@ extension Connection {
     }
 
     /// Answers a request whose file cannot be sent after all. No byte of the original response has been sent.
-    func answer(_ request: FileRequest, insteadOfFile failure: SendFailure) {
+    func answer(_ request: FileRequest, insteadOfFile failure: Obstacle) {
         phase = .idle
         guard current.ranges?.isUnderWay != true else { return close() }
-        if failure == .unaffordable, services.allowance.isSuspended {
-            refuseSuspended()
-        } else if failure == .unaffordable, services.allowance.cannotLease {
-            refuseWithoutLease()
-        } else if request.signer == nil {
-            serveElsewhere(request.uncompressed, because: failure)
-        } else {
-            refuseMember(because: failure)
-        }
+        if request.signer == nil { serveReader(request.uncompressed, after: failure) } else { refuse(Refusal(failure)) }
         advance()
     }
 
@@ -199,7 +168,7 @@ extension Connection {
 
     /// Reserves what the request needs, within the limits for its client. No single client or prefix may take all
     /// download slots, or the node's whole allowance for a month (Sources/README.md, *Fairness*).
-    private func reserve(for request: FileRequest) throws(SendFailure) -> ClientReservation {
+    private func reserve(for request: FileRequest) throws(Obstacle) -> ClientReservation {
         if let member = request.signer { return try reserve(for: request, by: member) }
         let prefix = currentReader.prefix
         switch shared.takeDownload(for: prefix, hasOtherHolder: mayRedirect(request)) {
@@ -209,38 +178,29 @@ extension Connection {
         case .noMemory:
             // Others are waiting for the connection's slot.
             if !request.isForWebSeed { (head.keepsAlive, skipsLingering) = (false, head.contentLength == 0) }
-            throw .noMemory
-        case .prefixFull:
-            throw .overQuota(
-                .requestsOfPrefix, pause: .busyPause,
-                sentence: "This node is answering too many requests from your network; try again in a moment.")
+            throw .memory
+        case .prefixFull: throw .requestsOfPrefix
         }
         do {
-            return ClientReservation(prefix: prefix, ticket: try reserve(request.bytesToReserve, of: request.file))
+            let ticket = try gate.reserve(request.bytesToReserve, of: request.file, unlimited: noteUnnamedClient)
+            return ClientReservation(prefix: prefix, ticket: ticket)
         } catch {
             shared.downloads.giveBack(for: prefix)
             throw error
         }
     }
 
-    private func reserve(for request: FileRequest, by member: NodeID) throws(SendFailure) -> ClientReservation {
+    private func reserve(for request: FileRequest, by member: NodeID) throws(Obstacle) -> ClientReservation {
         let size = ByteCount(request.bytes.count)
         if request.isSample {
             // A file in a bucket would show the bucket's speed.
             guard size <= SampleRequest.sizes.upperBound, body(for: request) == nil,
                 shared.sampleBudget.admit(size, of: services.allowance, at: services.now())
-            else {
-                throw .overQuota(
-                    .reservation, pause: .unreachablePause, sentence: "This node sends no such sample now.")
-            }
+            else { throw .samples }
             return ClientReservation(prefix: nil, isSample: true)
         }
         guard let grant = services.routing.grantCopy(of: request.file, size: size, to: member, at: services.now())
-        else {
-            throw .overQuota(
-                .reservation, pause: .unreachablePause,
-                sentence: "Your node's branch has already downloaded this file several times; ask another holder.")
-        }
+        else { throw .copies }
         return ClientReservation(prefix: nil, copy: grant)
     }
 }

@@ -255,6 +255,8 @@ final class Connection: ChannelDuplexHandler {
             usage?.measure(socket)
             try reader.takeHead(length, into: &head)
             current.client = client
+            current.reader = currentReader
+            head.traits = currentReader.program.traits
             if mayDelayAcknowledgements, head.method != .post {
                 mayDelayAcknowledgements = false
                 socket.acknowledgeAtOnce()

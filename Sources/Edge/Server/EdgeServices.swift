@@ -2,123 +2,118 @@ internal import Allowance
 public import Overlay
 public import Primitives
 public import Routing
+import Serving
 internal import Synchronization
 public import Transport
 
 /// The public server's view of nodes and files, updated by the driver. Its lock is held for only one look-up or one
 /// change at a time, so the event loops hardly wait for it.
 public final class RoutingTable: Sendable {
-    private let router: Mutex<Router>
+    private let dispatcher: Mutex<Dispatcher>
     private let refusalForHTTPS = Mutex<(holders: [NodeID], at: Instant)?>(nil)
     /// Counts the bytes sent to readers. The count determines how many copies a file needs.
     public let traffic = FileDemandCounter()
     public let failingFiles = FailingFiles()
 
     public init(_ router: sending Router) {
-        self.router = Mutex(router)
+        dispatcher = Mutex(Dispatcher(router))
     }
 
     public func apply(_ change: RoutingChange) {
-        router.withLock { $0.apply(change) }
+        dispatcher.withLock { $0.router.apply(change) }
     }
 
     public func file(_ id: FileID) -> RoutingFile? {
-        router.withLock { $0[id] }
+        dispatcher.withLock { $0.router[id] }
     }
 
     /// Where readers reach a member; nil if it is unknown.
     public func url(of node: NodeID, isSecure: Bool) -> String? {
-        router.withLock { $0.url(of: node, isSecure: isSecure) }
+        dispatcher.withLock { $0.router.url(of: node, isSecure: isSecure) }
     }
 
-    public func set(hasSources: Bool) { router.withLock { $0.hasSources = hasSources } }
+    public func set(hasSources: Bool) { dispatcher.withLock { $0.router.hasSources = hasSources } }
 
-    var offered: ByteCount { router.withLock { $0.offered } }
+    var offered: ByteCount { dispatcher.withLock { $0.router.offered } }
 
     /// See `Router.holdersOfOwnFiles`.
-    public var holdersOfOwnFiles: [NodeID: Bool] { router.withLock { $0.holdersOfOwnFiles } }
+    public var holdersOfOwnFiles: [NodeID: Bool] { dispatcher.withLock { $0.router.holdersOfOwnFiles } }
 
-    var ownSpeed: LineSpeed { router.withLock { $0.ownSpeed } }
+    var ownSpeed: LineSpeed { dispatcher.withLock { $0.router.ownSpeed } }
 
     /// Why a file is no longer offered.
     public func absence(of id: FileID) -> GoneReason? {
-        router.withLock { $0.absence(of: id) }
+        dispatcher.withLock { $0.router.absence(of: id) }
     }
 
-    /// Chooses a node for the request, and counts the requested bytes as spent by that node.
-    func decide(_ query: RoutingQuery, at now: Instant) -> ClientRoute { router.withLock { $0.decide(query, at: now) } }
+    func recall(_ request: inout ReaderRequest, at now: Instant) { dispatcher.withLock { $0.recall(&request, at: now) } }
 
-    /// The same without counting.
-    func preview(_ query: RoutingQuery, at now: Instant) -> ClientRoute {
-        router.withLock { $0.preview(query, at: now) }
+    func resolve(_ request: inout ReaderRequest, at now: Instant) -> Verdict {
+        dispatcher.withLock { $0.resolve(&request, at: now) }
     }
 
-    /// How long to wait for a file that no holder can afford to send at the moment.
-    public func untilServed(_ query: RoutingQuery, at now: Instant) -> Duration? {
-        router.withLock { $0.untilServed(query, at: now) }
-    }
-
-    /// About when a holder will lend more than it does now.
-    func untilLent(_ query: RoutingQuery) -> Duration? {
-        router.withLock { $0.untilLent(query) }
+    func refusal(for obstacle: Obstacle, to request: ReaderRequest, _ diagnosis: Diagnosis, at now: Instant) -> Refusal {
+        dispatcher.withLock { $0.refusal(for: obstacle, to: request, diagnosis, at: now) }
     }
 
     /// The allowance that a response with bytes of this file must leave.
     func withheld(from file: RoutingFile, isCopy: Bool) -> ByteCount {
-        router.withLock { isCopy ? $0.withheld(fromCopiesOf: file) : $0.withheld(from: file) }
+        dispatcher.withLock { isCopy ? $0.router.withheld(fromCopiesOf: file) : $0.router.withheld(from: file) }
     }
 
     /// What other nodes were asked to send of this node's files since the last call.
     public func takeBorrowed() -> [BorrowedTraffic] {
-        router.withLock { $0.takeBorrowed() }
+        dispatcher.withLock { $0.router.takeBorrowed() }
     }
 
     /// Permits sending bytes of a file to a member; nil if the member's branch has already received several copies.
     func grantCopy(of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant) -> CopyGrant? {
-        router.withLock { $0.grantCopy(of: file, size: size, to: member, at: now) }
+        dispatcher.withLock { $0.router.grantCopy(of: file, size: size, to: member, at: now) }
     }
 
     func settle(_ grant: CopyGrant, sent: ByteCount) {
-        router.withLock { $0.settle(grant, sent: sent) }
+        dispatcher.withLock { $0.router.settle(grant, sent: sent) }
     }
 
     /// See `Router.takeUse`.
     public func takeUse(ofSupporter node: NodeID) -> [SupporterUse] {
-        router.withLock { $0.takeUse(ofSupporter: node) }
+        dispatcher.withLock { $0.router.takeUse(ofSupporter: node) }
     }
 
-    func note(_ event: ReaderNews.Event, with member: ShortID) { router.withLock { $0.note(event, with: member) } }
+    func note(_ event: ReaderNews.Event, with member: ShortID) { dispatcher.withLock { $0.router.note(event, with: member) } }
 
-    public func missesReaders(at node: NodeID) -> Bool { router.withLock { $0.missesReaders(at: node) } }
+    public func missesReaders(at node: NodeID) -> Bool { dispatcher.withLock { $0.router.missesReaders(at: node) } }
 
     /// See `Router.gaps`.
-    public var gaps: [NodeID: [ReaderGap]] { router.withLock { $0.gaps } }
+    public var gaps: [NodeID: [ReaderGap]] { dispatcher.withLock { $0.router.gaps } }
 
     /// The holders that could have served the last refused reader if they had a certificate.
     public var lastRefusalForHTTPS: (holders: [NodeID], at: Instant)? { refusalForHTTPS.withLock(\.self) }
 
-    /// Returns whether that is why the reader is refused.
-    func noteRefusal(ifForLackOfHTTPS query: RoutingQuery, at now: Instant) -> Bool {
-        let holders = explain(query, at: now).exclusions.filter { $0.reason == .withoutHTTPS }.map(\.node)
-        if !holders.isEmpty { refusalForHTTPS.withLock { $0 = (holders, now) } }
-        return !holders.isEmpty
+    /// Keeps what the owner has to hear of a refusal.
+    func note(_ refusal: Refusal, to request: ReaderRequest, isOwn: Bool, at now: Instant) {
+        if !refusal.holdersWithoutHTTPS.isEmpty { refusalForHTTPS.withLock { $0 = (refusal.holdersWithoutHTTPS, now) } }
+        let lacksHolder = if case .holders = refusal.obstacle { true } else { refusal.obstacle.isScarcity }
+        if isOwn, lacksHolder, request.isDownload, request.binding != .hereOnly, !request.query.isCrawler {
+            failingFiles.note(request.file.id, at: now)
+        }
     }
 
-    public var ownLine: LineReport? { router.withLock { $0.ownLine } }
+    public var ownLine: LineReport? { dispatcher.withLock { $0.router.ownLine } }
 
     /// The nodes that many clients were redirected to since the last call.
     public func takeBusy(at now: Instant) -> [RedirectTraffic] {
-        router.withLock { $0.takeBusy(at: now) }
+        dispatcher.withLock { $0.router.takeBusy(at: now) }
     }
 
     /// What the readers since the last call need of other members' lines.
     public func takeLineDemand(at now: Instant) -> LineDemand {
-        router.withLock { $0.takeLineDemand(at: now) }
+        dispatcher.withLock { $0.router.takeLineDemand(at: now) }
     }
 
     /// The decision that `decide` would make, without counting any bytes.
     public func explain(_ query: RoutingQuery, at now: Instant) -> Decision {
-        router.withLock { $0.explain(query, at: now) }
+        dispatcher.withLock { $0.router.explain(query, at: now) }
     }
 }
 

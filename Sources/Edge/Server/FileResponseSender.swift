@@ -6,6 +6,7 @@ import NIOPosix
 import Overlay
 import Primitives
 import Routing
+import Serving
 import Transport
 
 /// A response in progress whose body comes from a file.
@@ -120,13 +121,13 @@ final class FileResponseSender {
                 load(slice, withHead: withHead, context)
             case .wait:
                 if budget.sent == 0, allowance.cannotLease || allowance.isSuspended {
-                    giveUp(because: .unaffordable)
+                    giveUp(because: allowance.shortage)
                 } else if allowance.isSuspended, budget.traffic == .serving {
                     finish(isComplete: false)
                 }
                 return
             case .done: return finish(isComplete: true)
-            case .exhausted where budget.sent == 0: return giveUp(because: .unaffordable)
+            case .exhausted where budget.sent == 0: return giveUp(because: allowance.shortage)
             case .exhausted: return finish(isComplete: false)
             }
         }
@@ -260,7 +261,7 @@ final class FileResponseSender {
         let (unsent, next) = (bodySent - bodyOnWire, min(Int64(budget.rest.count), ResponseBudget.slice))
         let isWithin = reservation.extend(
             sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, of: request.file, shared)
-        guard !isWithin, !connection.isLimited else { return isWithin }
+        guard !isWithin, !connection.gate.isLimited else { return isWithin }
         if reservation.prefix == nil { connection.noteUnnamedClient() }
         return true
     }
@@ -308,7 +309,7 @@ final class FileResponseSender {
     }
 
     /// Ends a response of which nothing was sent. The client gets a different response instead.
-    private func giveUp(because failure: SendFailure) {
+    private func giveUp(because failure: Obstacle) {
         turns.endTransfer()
         budget.settle(allowance)
         // The first slice may already have been charged to the allowance. If the node counts packet overhead,

@@ -2,7 +2,6 @@ public import Allowance
 public import NIOCore
 import NIOPosix
 public import Primitives
-public import Routing
 import Synchronization
 
 /// The result of a shutdown.
@@ -34,32 +33,6 @@ public final class PublicServer: Sendable {
 
     /// Whether the limit of connections follows from the memory.
     public var isLimitedByMemory: Bool { shared.settings.pacesAccepting }
-
-    /// How long this client must wait until the per-reader limit lets it download the whole file; nil if the client
-    /// need not wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the
-    /// server counts such downloads under the proxy's address.
-    public func refusal(of file: FileID, to client: IPAddress) -> Duration? {
-        let (services, limits) = (shared.services, shared.services.readers)
-        let reader = limits.reader(of: HTTPRequestHead(), client, from: client, shared.settings.trustedProxies)
-        guard shared.settings.limitsClients, reader.prefix != nil, let file = services.routing.file(file) else {
-            return nil
-        }
-        let (ticket, allowance) = (
-            limits.ticket(for: reader, needsSureHolder: false, file, isOwn: file.publisher == services.own),
-            shared.allowance(forReadersOf: file)
-        )
-        let refusal = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }
-        let end = refusal?.group.isCrowd == false ? refusal?.until : nil
-        return end.map { .seconds(($0 - services.wallTime()).secondsRoundedUp) }
-    }
-
-    /// Whether this file of the node's own has had its part, so that the rest is kept for other files.
-    public func hasHadItsPart(_ file: RoutingFile) -> Bool {
-        guard shared.settings.limitsClients, file.publisher == shared.services.own else { return false }
-        let (limits, allowance) = (shared.services.readers, shared.allowance(forReadersOf: file))
-        let ticket = limits.ticket(forAllReadersOf: file)
-        return limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) } != nil
-    }
 
     /// See `HeavyReaders.review`.
     public func unusualReaders() -> [HeavyReaders.Unusual] {

@@ -19,9 +19,6 @@ final class SharedServerState: Sendable {
     /// Limits the simultaneous downloads of readers.
     let downloads: ConcurrencyLimiter<AddressRange>
     let negativeCache = NegativeCache()
-    let recentRedirects = RecentRedirects()
-    let knownReaders = KnownReaders()
-    let begunDownloads = BegunDownloads()
     let answerQuotas = AnswerQuotas()
     let line: SharedLine
     /// For the samples by which members measure the line.

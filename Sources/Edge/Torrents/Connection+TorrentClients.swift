@@ -80,18 +80,7 @@ extension Connection {
         guard current.heldTimes <= Self.holdingLimit, !reader.inputEnded, !shared.isStopping else { return linger() }
         slot?.report(.slow)
         context?.read()
-        ask {
-            _ = try? await Task.sleep(for: Self.holdingPause)
-        } then: { connection, _ in
-            if connection.reader.inputEnded { connection.linger() } else { connection.answer() }
-        }
-    }
-
-    /// Transmission before version 4 tries a seed by uTP, which nodes do not speak, and then gives it up. All other clients
-    /// have to use the seed.
-    var isRefusedFallback: Bool {
-        guard head.queryValue("fallback") != nil else { return false }
-        return !["Transmission/2", "Transmission/3"].contains { head.value(of: "user-agent")?.hasPrefix($0) == true }
+        answerAgain(after: Self.holdingPause)
     }
 
     var isWebSeedRequest: Bool {

@@ -107,7 +107,7 @@ final class TorrentPeer {
         guard let claim else { return connection.close() }
         let (files, verification, id) = (services.files, services.verification, session.info.file)
         if let remote = services.buckets?.remoteFile(id), let file = services.routing.file(id) {
-            connection.charge(
+            connection.gate.charge(
                 unread: remote.firstFetch(for: batch.reads) - Int64(batch.reads.count), of: file)
             return connection.loop.makeFutureWithTask {
                 try await remote.read(batch.reads, of: batch.reads).withUnsafeBytes(batch.encoded)

@@ -1,5 +1,6 @@
 public import Primitives
 import Routing
+import Serving
 
 /// A text file in the format of gzip.
 public struct CompressedFile: FileBody {
@@ -62,13 +63,13 @@ extension Connection {
     private func send(_ request: FileRequest, as compressed: CompressedFile?) {
         var coded = request
         coded.compressed = compressed
-        do throws(SendFailure) { try send(coded) } catch { serveElsewhere(request, because: error) }
+        do throws(Obstacle) { try send(coded) } catch { serveReader(request, after: error) }
     }
 
     private func isCompressible(_ request: FileRequest) -> Bool {
         request.resource.mayBeCompressed && head.method == .get && !head.has("range") && head.acceptsGzip
             && !head.isSyncing(request.link)
             // Nothing is fetched for a reader who will be refused.
-            && limit(on: request) == nil
+            && gate.limit(on: request.bytesToReserve, of: request.file) == nil
     }
 }

@@ -2,16 +2,43 @@ import Catalogue
 import NIOCore
 import Primitives
 import Routing
+import Serving
 
 // Sends the files of trees and sources at their paths, or redirects their readers to other holders.
 extension Connection {
-    func answer(path segments: [String], of website: any WebsiteBackend) {
+    /// A reader is sent from a stable name straight to another holder. Nil if the website has to redirect to the file's link at this
+    /// node, which has all the other answers.
+    var requestByStableName: FileRequest? {
+        let slash = UInt8(ascii: "/")
+        guard head.method == .get, !head.isSignedByNode, head.queryOfLink == nil, !head.has("if-none-match"),
+            !head.has("if-modified-since"), let middle = decodedPath.firstIndex(of: slash), head.bytes[head.path].last != slash,
+            case let account = String(decoding: decodedPath[..<middle], as: UTF8.self), !isOfMember(account),
+            let named = services.website?.file(named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self), of: account),
+            !PathFile.isBound(named.name), let file = services.routing.file(named.file), file.publisher == services.own,
+            !file.id.isPrivate
+        else { return nil }
+        let link = RequestedLink(file.id, name: Array(named.name.utf8), from: .stableName(named))
+        let resource = Resource(file, at: link, head, shared)
+        let request = FileRequest(head, for: resource, from: client, isResolved: current.waits > 0)
+        let isMet = head.precondition(for: resource.tag, modified: resource.modified) == .met
+        return isMet && request.range != .unsatisfiable && !mayHaveMirrors(resource) ? request : nil
+    }
+
+    func answer(stableName request: FileRequest) {
+        noteProxy()
+        if gate.isBlocked(head, by: services.own) { refuse(Refusal(.blocked)) } else { serveReader(request) }
+    }
+
+    func passToWebsite() {
+        guard let (website, segments) = websiteTarget else {
+            return refuse(HTTPError(.notFound, "There is nothing at this address."))
+        }
         // The owner's own pages stay open, so that a block can be undone.
         if [.get, .head].contains(head.method), let name = segments.first, !["-", "robots.txt"].contains(name),
             !head.isSignedByNode,
-            !isOfMember(name), refuseIfBlocked(by: services.own, isForFile: false)
+            !isOfMember(name), gate.isBlocked(head, by: services.own, isForFile: false)
         {
-            return
+            return refuse(Refusal(.blocked))
         }
         let isFolder = head.bytes[head.path].last == UInt8(ascii: "/")
         let index = isFolder && head.wantsOwnIndex ? ["index.html"] : []
@@ -52,7 +79,7 @@ extension Connection {
         switch file.content {
         case .posted(let id): answerFile(RequestedLink(id, name: name, from: .path(file)), outcome: nil)
         case .unposted(let unposted):
-            guard !refuseIfBlocked(by: services.own) else { return }
+            guard !gate.isBlocked(head, by: services.own) else { return refuse(Refusal(.blocked)) }
             answerBytes(
                 of: Resource(unposted, at: RequestedLink(unposted.id, name: name, from: .path(file)), head, shared))
         case .unmeasured:
@@ -74,51 +101,11 @@ extension Connection {
             of: Resource(file, at: RequestedLink(file.id, name: [], from: .path(object)), for: member, head, shared))
     }
 
-    /// Programs such as pacman add an ending to the address that they were sent to, and mean a neighbour of the path
-    /// that they have asked for. So a redirect's address ends with that path.
-    /// - Returns: whether the request is of this kind, and has been sent back to the publisher.
-    func followNeighbour(of file: RoutingFile, at link: RequestedLink) -> Bool {
-        guard let path = neighbour(of: link), let url = url(of: path, by: file.publisher) else { return false }
-        respond(bare: .found, contentLength: 0) {
-            $0.writeStaticString("Location: ")
-            $0.write(url: url.utf8)
-            $0.write(encodingPath: path)
-            $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
-        }
-        return true
-    }
-
-    /// The path that the request means, if it is that of a neighbour.
-    func neighbour(of link: RequestedLink) -> [UInt8]? {
-        guard let path = head.decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
-            name.count > link.name.count, name.starts(with: link.name)
-        else { return nil }
-        return path
-    }
-
-    private func url(of path: [UInt8], by publisher: NodeID) -> String? {
+    /// Where a path of this publisher is.
+    func url(of path: [UInt8], by publisher: NodeID) -> String? {
         guard publisher != services.own else { return "" }
         let name = String(decoding: path.split(separator: UInt8(ascii: "/")).first ?? [], as: UTF8.self)
         return services.paths?.networkURL(ofName: name, of: publisher)
             ?? services.routing.url(of: publisher, isSecure: isSecure)
-    }
-
-    func refuseAtPath(_ request: FileRequest, because failure: SendFailure) {
-        switch failure {
-        case .unreadable where request.resource.isUnposted:
-            askToRetry(after: .busyPause, "This file has just changed at its source, or has not arrived from there.")
-        case .unreadable: refuseUnreadable()
-        case .noMemory: refuseWithoutMemory()
-        case .overQuota(let reason, let pause, let sentence):
-            noteRefusal(reason)
-            askToRetry(.tooManyRequests, after: pause, sentence)
-        case .unaffordable:
-            request.resource.path?.note(.refused)
-            // A reader who comes back has the file copied.
-            let pause = max(.seconds(1), untilAffordable(request))
-            askToRetry(
-                after: request.resource.isUnposted ? min(pause, .unreachablePause) : pause,
-                "Only this node can send this file now, and it has no allowance left for it.")
-        }
     }
 }

@@ -2,6 +2,7 @@ import Allowance
 import NIOCore
 import Primitives
 import Routing
+import Serving
 import Transport
 
 // Passes requests to the website, and sends its responses.
@@ -89,12 +90,18 @@ extension Connection {
     }
 
     private func send(_ response: WebResponse) {
-        if [.movedPermanently, .found, .seeOther].contains(response.status), tryRedirectOnWget() { return }
+        if [.movedPermanently, .found, .seeOther].contains(response.status), head.mayLoseRange { return redirect(to: .trial, home: nil) }
         guard let traffic = traffic(for: response) else {
             let pause = max(.seconds(1), services.untilAffordable(ByteCount(response.body.count)))
             return askToRetry(after: pause, "This node has spent its allowance.")
         }
-        if traffic != .serving || admit(page: response) { respond(response, traffic: traffic) { _ in } }
+        if traffic == .serving, head.method == .get, response.recipient == .anyone, head.pathText != "/robots.txt" {
+            let length = ByteCount(response.body.count)
+            let size = opening + cost.of(length.bytes + ReaderGate.pageHead)
+            if let obstacle = gate.charge(page: length, costing: size) { return refuse(Refusal(obstacle)) }
+            count(.sent(length), length: length)
+        }
+        respond(response, traffic: traffic) { _ in }
     }
 
     /// Pages are paid for like files. When that allowance is used up, they may take a part of the allowance for

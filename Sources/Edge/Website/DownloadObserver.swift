@@ -8,6 +8,9 @@ public protocol DownloadObserver: Sendable {
     ///   speed if the response was timed. Nil if this node must not send the bytes.
     func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)?
 
+    /// Whether `begin` would permit the download. It has no effect.
+    func admits(_ download: ReaderDownload) -> Bool
+
     /// Counts a reader of this node's file who is sent to a mirror, which will report nothing.
     func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID)
 

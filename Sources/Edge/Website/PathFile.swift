@@ -67,8 +67,6 @@ public struct PathFile: Sendable {
 
     /// Its `ETag`. If this is set, `modified` is its date, whenever it was posted.
     public var tag: FileID?
-    /// For a file in a folder: stays the same if its tag changes for a reason other than a write.
-    public var lastWrite: Int?
     /// Nil for that of its name or its posting.
     public var mediaType: String?
     /// How long browsers may keep it.

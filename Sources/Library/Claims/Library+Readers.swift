@@ -110,10 +110,7 @@ extension Library {
         let account = request.segments[0]
         let name = StableName(account: account, name: TreePath.composed(request.segments.dropFirst()))
         if let publication = read({ $0.index.byName[name] }) {
-            // The command `get` of version 0.2 needs a redirect. It is known by not having a `User-Agent`.
-            guard PathFile.isBound(name.name), refusal(of: publication) == nil,
-                request.head.value(of: "user-agent") != nil
-            else { return nil }
+            guard PathFile.isBound(name.name), refusal(of: publication) == nil else { return nil }
             var file = PathFile(
                 .posted(publication.file), modified: publication.postedAt.milliseconds / 1000, account: account)
             (file.mayLeavePath, file.ownerInLinks) = (read { $0.trees[account] == nil }, publication.accountInLinks)

@@ -23,8 +23,6 @@ actor SourcePaths {
         var readers: [UInt64: CheckedContinuation<PathPhase.Step?, Never>] = [:]
         /// The date and the mark of the last version. A later one must not look older.
         var last: (modified: Int64, mark: FileID?)?
-        /// See `SourceFile.lastWrite`.
-        var lastWrite: Int?
         /// After a purge, the origin's validators count for nothing.
         var isDistrusted = false
         /// When the hashed version may be posted; nil while it is.
@@ -277,7 +275,6 @@ actor SourcePaths {
         var path = paths[key] ?? Path()
         (path.presentation, path.allowsStale, path.lack) = (presentation, terms.allowsStale, .failure(.changed))
         (path.pageSince, path.isGenerated) = (nil, reading.state.withLock(\.isGenerated))
-        path.lastWrite = reading.inPlace?.lastWrite
         let found = reading.file
         if !isDistrusted, path.posted?.record.describes(found) == true, path.version?.reading.file.salt == nil {
             path.version = nil
@@ -378,7 +375,7 @@ actor SourcePaths {
             file.describe(posted.record.origin, with: ownFields(of: posted.record.origin, at: key))
             file.note = watcher(of: key, posted.demand, posted.record.length, nil)
         }
-        (file.source, file.lastWrite) = (name, paths[key]?.lastWrite)
+        file.source = name
         file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: isCurrent, at: clock.second)
         return file
     }

@@ -116,6 +116,7 @@ extension Exclusion.Reason {
         case .unreached: "cannot be reached at its URL"
         case .cannotAfford(let remaining): "has only \(remaining) left to send for now"
         case .alreadyTried: "was already tried for this download"
+        case .onlyHTTPS: "can be reached only over https"
         case .withoutHTTPS: "has no valid certificate for https"
         case .redirectedEnough: "would be a third redirect"
         }

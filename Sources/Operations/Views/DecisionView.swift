@@ -14,6 +14,8 @@ public struct DecisionView: Codable, Equatable, Sendable {
     public var location: String?
     /// Why no node can serve the file.
     public var shortage: String?
+    /// What the reader is told then.
+    public var refusal: RefusalView?
     /// Why the file is no longer offered. If this node's operator has denied the file, the text also says how to allow
     /// it again.
     public var absence: String?
@@ -43,6 +45,13 @@ public struct DecisionView: Codable, Equatable, Sendable {
         /// The file is known, but no node can serve it.
         case nobody
     }
+}
+
+public struct RefusalView: Codable, Equatable, Sendable {
+    public var status: Int
+    public var sentence: String
+
+    public init(status: Int, sentence: String) { (self.status, self.sentence) = (status, sentence) }
 }
 
 /// A holder that could serve the file.

@@ -41,14 +41,18 @@ struct Entrance: Sendable {
     }
 }
 
+extension RoutingQuery {
+    func accepts(_ entrance: Entrance) -> Bool { entrance.isSecure == isSecure || entrance.isSecure && !keepsScheme }
+}
+
 extension [Entrance] {
     var hasHTTPS: Bool { contains { $0.isSecure } }
 
-    /// The surest one, and among equals the first. Nil if all would lead from `https` to `http`.
-    func best(for family: AddressFamilies, isSecure: Bool, needsStandardPort: Bool) -> (index: Int, reach: Reach)? {
+    /// The surest one, and among equals the first. Nil if the reader would follow a redirect to none.
+    func best(for query: borrowing RoutingQuery, needsStandardPort: Bool) -> (index: Int, reach: Reach)? {
         var best: (index: Int, reach: Reach)?
-        for index in indices where self[index].isSecure || !isSecure {
-            let reach = self[index].reach(for: family, needsStandardPort: needsStandardPort)
+        for index in indices where query.accepts(self[index]) {
+            let reach = self[index].reach(for: query.family, needsStandardPort: needsStandardPort)
             if best.map({ reach < $0.reach }) ?? true { best = (index, reach) }
         }
         return best

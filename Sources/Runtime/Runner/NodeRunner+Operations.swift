@@ -84,7 +84,7 @@ extension NodeRunner {
     private func routes(_ network: Network) -> RouteExplainer {
         RouteExplainer(
             routing: routing, peers: network.peerRequests, server: network.server, locator: locator,
-            secureAddress: secureAddress, allowance: allowance, clock: clock, mirrors: network.mirrors.service.desk)
+            secureAddress: secureAddress, mirrors: network.mirrors.service.desk)
     }
 
     private func lifecycle(_ network: Network) -> NodeRestarter {

@@ -7,6 +7,7 @@ import Operations
 import Overlay
 import Primitives
 import Routing
+import Serving
 import Storage
 import Synchronization
 import Transport

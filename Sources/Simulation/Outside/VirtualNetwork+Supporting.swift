@@ -59,10 +59,13 @@ extension VirtualNetwork {
     }
 
     /// Serves a reader, or sends it back to the publisher.
-    mutating func arrive(_ id: ClientID, atSupporter run: Run, of publisher: Int) {
-        guard let client = clients[id] else { return }
+    mutating func arrive(_ id: ClientID, atSupporter run: Run) {
         let isLeased = nodes[run.node].process?.support.orderedAt.map { now - $0 < Self.supportLease } ?? false
-        if isLeased, limit(on: client, at: run) == nil, serve(id, at: run) { return }
+        if isLeased { decide(id, at: run) } else { sendBack(id, from: run) }
+    }
+
+    mutating func sendBack(_ id: ClientID, from run: Run) {
+        guard let client = clients[id], let publisher = nodes[run.node].machine.role.publisher else { return }
         clients[id]?.hasWaited = false
         tell(.client(id, at: publisher), id, at: run, pausing: roundTrip(from: publisher, to: client.location) * 3 / 2)
     }

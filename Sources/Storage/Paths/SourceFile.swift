@@ -14,8 +14,6 @@ public struct SourceFile: Sendable {
     public let length: ByteCount
     /// Differs after each change.
     public let version: String
-    /// A hash that stays the same if only the file's rights, owner or links change.
-    public let lastWrite: Int
     /// When it last changed or got its name. Unlike `written`, no program can set this.
     public let changedAt: WallTime
     /// The same in seconds since 1970.
@@ -33,7 +31,6 @@ public struct SourceFile: Sendable {
         device = UInt64(facts.st_dev)
         written = Int64(facts.st_mtim.tv_sec)
         content = [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
-        lastWrite = (content + [Int(truncatingIfNeeded: facts.st_ino)]).hashValue
         version = "\(facts.st_ino) \(facts.st_size) \(facts.st_ctim.tv_sec).\(facts.st_ctim.tv_nsec)"
     }
 

@@ -1,10 +1,10 @@
 import Edge
 import Library
+import Serving
 
 extension Visit {
-    /// wget is run by readers, and would put this file into their copy of a folder.
     func robots() throws -> WebResponse {
-        guard request.head.value(of: "user-agent")?.hasPrefix("Wget/") != true else { throw HTTPError.notFound }
+        guard !request.head.traits.contains(.savesRobotsFile) else { throw HTTPError.notFound }
         return .robots
     }
 }

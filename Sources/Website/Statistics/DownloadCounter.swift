@@ -2,6 +2,7 @@ import Edge
 import Library
 import Primitives
 import Routing
+import Serving
 import Storage
 
 /// Turns responses into downloads, following the IAB's Podcast Measurement Technical Guidelines, version 2.2.

@@ -11,30 +11,33 @@ extension Website: DownloadObserver {
     /// used up, this node only redirects the readers. The last twentieth is for the account's feeds and pages.
     public func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)? {
         let size = ByteCount(download.bytes.count)
-        let permit = library.permit(
-            for: download.file, linkedAs: download.name, by: download.account)
-        // A reader who combines parts loses some, for example in a reload.
-        let length = download.file.length.percent(download.extent == .unknown ? 100 : 150)
-        let payer =
-            download.path.map(\.account) ?? permit.payer
-        let account = payer.flatMap { name in library.read { $0.accounts[name] } }
-        if let account,
-            !library.allowances.take(
-                size, of: length, for: account.name, limit: account.limits.allowance?.percent(95),
-                by: download.household)
-        {
-            return nil
-        }
+        let permit = library.permit(for: download.file, linkedAs: download.name, by: download.account)
+        guard let refund = charge(download, to: download.path.map(\.account) ?? permit.payer) else { return nil }
         var download = download
         if download.file.publisher == settings.node, download.path == nil { download.account = permit.ownerInLinks }
         download.path?.note(.began(size: size.bytes))
         return { [download] sent, speed in
-            if let account {
-                self.library.allowances.giveBack(size - ByteCount(sent), to: account.name, by: download.household)
-            }
+            refund(size - ByteCount(sent))
             download.path?.note(.ended(sent: sent, of: size.bytes))
             self.count(download, sent: sent, speed: speed)
         }
+    }
+
+    public func admits(_ download: ReaderDownload) -> Bool {
+        let refund = charge(download, to: library.permit(for: download.file, linkedAs: download.name, by: download.account).payer)
+        refund?(ByteCount(download.bytes.count))
+        return refund != nil
+    }
+
+    /// Returns a closure that gives bytes back; nil if the account cannot pay.
+    private func charge(_ download: ReaderDownload, to payer: String?) -> (@Sendable (ByteCount) -> Void)? {
+        guard let account = payer.flatMap({ name in library.read { $0.accounts[name] } }) else { return { _ in } }
+        // A reader who combines parts loses some, for example in a reload.
+        let length = download.file.length.percent(download.extent == .unknown ? 100 : 150)
+        let (allowances, name, household) = (library.allowances, account.name, download.household)
+        let limit = account.limits.allowance?.percent(95)
+        guard allowances.take(ByteCount(download.bytes.count), of: length, for: name, limit: limit, by: household) else { return nil }
+        return { allowances.giveBack($0, to: name, by: household) }
     }
 
     public func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID) {

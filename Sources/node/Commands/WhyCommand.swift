@@ -63,7 +63,7 @@ struct WhyCommand: AsyncParsableCommand {
             )
         }
         if let sentence = nearerButSlower(decision.candidates) { lines.append(sentence) }
-        if let end = decision.refusedHereUntil, decision.choice != .here {
+        if let end = decision.refusedHereUntil {
             lines.append("This node does not serve that reader until \(HumanReadable.time(end)): \(overuse).")
         }
         if !decision.candidates.isEmpty {
@@ -98,11 +98,6 @@ struct WhyCommand: AsyncParsableCommand {
             return "gets no answer until \(HumanReadable.time(end)): this node has nothing left to send, not even for "
                 + "redirects and errors; `\(program) allowance` says how to change that"
         }
-        if let end = decision.refusedHereUntil, decision.choice == .here {
-            let others = decision.candidates.filter { !$0.isThisNode }
-            let other = others.count == 1 ? others[0].node.shown : "another node"
-            return "\(others.isEmpty ? "gets 429" : "is sent to \(other)") until \(HumanReadable.time(end)): \(overuse)"
-        }
         let verb = decision.equals == nil ? "is" : "may be"
         return switch decision.choice {
         case .here: "\(verb) served here"
@@ -113,7 +108,10 @@ struct WhyCommand: AsyncParsableCommand {
         case .gone:
             "gets \(decision.isDeniedForLegalReasons == true ? 451 : 410): "
                 + (decision.absence ?? "this file is no longer offered")
-        case .nobody: "gets 503, because \(decision.shortage ?? "no node can serve it now")"
+        case .nobody:
+            "gets \(decision.refusal?.status ?? 503)"
+                + (decision.refusal.map { ": “\($0.sentence.dropLast())”" }
+                    ?? ", because \(decision.shortage ?? "no node can serve it now")")
         }
     }
 

@@ -6,6 +6,7 @@ import Estimation
 import Glibc
 import Primitives
 import Runtime
+import Serving
 import Synchronization
 
 struct EstimateCommand: ParsableCommand {

@@ -73,7 +73,7 @@ import Testing
             #expect(why.choice == .here)
             #expect(why.from == "2001:db8::1")
             #expect(why.place == Sample.berlin)
-            #expect(why.refusedHereUntil == Sample.noon)
+            #expect(why.refusedHereUntil == Sample.noon + .seconds(60))
         }
     }
 

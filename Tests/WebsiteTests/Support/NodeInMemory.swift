@@ -6,6 +6,7 @@ import Operations
 import Overlay
 @_spi(Verification) import Primitives
 import Routing
+import Serving
 import Storage
 import Synchronization
 import Testing
@@ -148,8 +149,7 @@ private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperation
     func allow(_ denial: DenyRule) throws { throw absent }
     func lookUp(_ file: FileID) throws { throw absent }
     func report(_: FileID, because: String, to: [NodeReference]) throws -> [ReportRecipientView] { throw absent }
-    func why(_ file: FileID, from: IPAddress) throws -> Decision { throw absent }
-    func refusal(of file: FileID, to address: IPAddress) -> WallTime? { nil }
+    func why(_ file: FileID, from: IPAddress) throws -> Explanation { throw absent }
     func place(of address: IPAddress) -> Place? { nil }
     func restart() throws { throw absent }
     func renewIdentity() throws -> IdentityRenewalView { throw absent }

@@ -2,24 +2,25 @@
 /// are taken, a new key replaces the entry with the lowest rank among them.
 ///
 /// The keys are hashes that a client cannot predict, so it cannot evict particular entries.
-struct FixedSizeTable<Value> {
+public struct FixedSizeTable<Value> {
     private static var ways: Int { 4 }
 
     /// Apart from the values, so that a search reads one line of the processor's cache.
-    private var slots: [(key: UInt64, rank: Int64)]
-    private var values: [Value?]
+    private var slots: [(key: UInt64, rank: Int64)] = []
+    private var values: [Value?] = []
+    private let size: Int
 
+    /// The table takes no memory until it gets an entry.
     /// - Parameter size: a power of two.
-    init(size: Int) {
-        (slots, values) = (Array(repeating: (0, .min), count: size), Array(repeating: nil, count: size))
-    }
+    public init(size: Int) { self.size = size }
 
-    subscript(key: UInt64) -> Value? {
+    public subscript(key: UInt64) -> Value? {
         for place in places(of: key) where slots[place].key == key { return values[place] }
         return nil
     }
 
-    mutating func set(_ value: Value, for key: UInt64, rank: Int64) {
+    public mutating func set(_ value: Value, for key: UInt64, rank: Int64) {
+        if slots.isEmpty { (slots, values) = (Array(repeating: (0, .min), count: size), Array(repeating: nil, count: size)) }
         var chosen = places(of: key).lowerBound
         for place in places(of: key) where slots[chosen].key != key {
             if slots[place].key == key || slots[place].rank < slots[chosen].rank { chosen = place }
@@ -27,17 +28,15 @@ struct FixedSizeTable<Value> {
         (slots[chosen], values[chosen]) = ((key, rank), value)
     }
 
-    mutating func remove(_ key: UInt64) {
-        for place in places(of: key) where slots[place].key == key { (slots[place], values[place]) = ((0, .min), nil) }
-    }
-
     /// Whether `set` would replace no other entry of this rank or a higher one.
-    func hasRoom(for key: UInt64, below rank: Int64) -> Bool {
-        places(of: key).contains { slots[$0].key == key || slots[$0].rank < rank }
+    public func hasRoom(for key: UInt64, below rank: Int64) -> Bool {
+        slots.isEmpty || places(of: key).contains { slots[$0].key == key || slots[$0].rank < rank }
     }
 
     private func places(of key: UInt64) -> Range<Int> {
-        let first = Int(truncatingIfNeeded: key) &* Self.ways & (slots.count - 1)
-        return first..<first + Self.ways
+        let first = Int(truncatingIfNeeded: key) &* Self.ways & (size - 1)
+        return first..<first + (slots.isEmpty ? 0 : Self.ways)
     }
 }
+
+extension FixedSizeTable: Sendable where Value: Sendable {}

@@ -3,7 +3,7 @@
 /// An unknown agent is a person's. So are download tools and HTTP libraries, because people fetch software with them.
 public struct UserAgent {
     /// Later bytes are ignored.
-    static let byteLimit = 300
+    public static let byteLimit = 300
 
     /// Whether this is a crawler, a directory, a link preview, or an Apple Watch, which repeats its phone's downloads.
     public let isRobot: Bool
@@ -12,7 +12,7 @@ public struct UserAgent {
 
     public init(_ text: String) { self.init(bytes: text.utf8) }
 
-    init(bytes: some Sequence<UInt8>) {
+    public init(bytes: some Sequence<UInt8>) {
         let words = Self.words(of: bytes)
         var (strongest, isGuest) = (Evidence.nothing, false)
         for start in 0..<words.count - 2 {

@@ -5,54 +5,7 @@ import Testing
 
 @testable import Edge
 
-@Suite("A reader that comes back") struct RecentRedirectsTests {
-    private let file = FileID(Bytes32(1, 2, 3, 4))
-    private let first = ShortID(1)
-    private let second = ShortID(2)
-    private let start = Instant.zero + .seconds(1_000)
-    private let hash = ReaderHash(key: .zero)
-
-    private func reader(
-        _ bytes: Range<Int64> = 0..<1_000_000, client: UInt32 = 0xC000_0201, userAgent: String = "a browser"
-    ) -> RecentRedirects.Reader {
-        RecentRedirects.Reader(
-            file: file, bytes: bytes, by: .init(hash: hash(.v4(client), after: hash(Array(userAgent.utf8)[...]))))
-    }
-
-    @Test
-    func `is sent elsewhere each time, and after a while anywhere again`() {
-        let readers = RecentRedirects()
-        #expect(readers.avoided(by: reader(), at: start).isEmpty)
-        readers.redirected(reader(), to: first, at: start)
-        #expect(readers.avoided(by: reader(), at: start + .seconds(2)) == [first])
-        readers.redirected(reader(), to: second, at: start + .seconds(2))
-        #expect(readers.avoided(by: reader(), at: start + .seconds(20)) == [first, second])
-        #expect(readers.avoided(by: reader(), at: start + .seconds(153)).isEmpty)
-    }
-
-    @Test
-    func `is not one that opens several connections, or asks for other bytes, or another behind its address`() {
-        let readers = RecentRedirects()
-        readers.redirected(reader(), to: first, at: start)
-        #expect(readers.avoided(by: reader(), at: start + .milliseconds(100)).isEmpty)
-        let later = start + .seconds(5)
-        #expect(readers.avoided(by: reader(500_000..<1_000_000), at: later).isEmpty)
-        #expect(readers.avoided(by: reader(userAgent: "another browser"), at: later).isEmpty)
-        #expect(readers.avoided(by: reader(client: 0xC000_0202), at: later).isEmpty)
-    }
-
-    @Test
-    func `is not a crowd behind one address: after a few, all go to the best holder again`() {
-        let readers = RecentRedirects()
-        var elsewhere = 0
-        for number in 0..<200 {
-            let now = start + .seconds(number)
-            if !readers.avoided(by: reader(), at: now).isEmpty { elsewhere += 1 }
-            readers.redirected(reader(), to: first, at: now)
-        }
-        #expect(elsewhere == RecentRedirects.crowd - 1)
-    }
-
+@Suite("A reader that comes back") struct ReturningReaderTests {
     @Test
     func `gets another holder from the server, never a refusal while one could serve it`() async throws {
         let world = try await EdgeWorld(length: 1_000_000, copy: .none)

@@ -1,0 +1,34 @@
+public import Primitives
+public import Routing
+public import Serving
+
+extension PublicServer {
+    /// What a reader at this address would get for the file's link. Nothing is booked.
+    ///
+    /// The result may be wrong for a reader whose proxy is missing from `trustedProxies`, because the server counts such downloads
+    /// under the proxy's address.
+    public func explain(
+        _ id: FileID, to client: IPAddress, isSecure: Bool = false, port: RoutingQuery.LinkPort = .ofOwnURL,
+        mirrors: [MirrorLink] = []
+    ) -> Explanation {
+        let (services, head) = (shared.services, HTTPRequestHead())
+        guard let file = services.routing.file(id) else { return Explanation(services.routing.absence(of: id)) }
+        let resource = Resource(file, at: RequestedLink(id, name: Array(file.name.utf8)), head, shared)
+        if let reason = resource.refusal { return Explanation(reason) }
+        let download = FileRequest(for: resource, from: client)
+        let reader = services.readers.reader(of: head, client, from: client, shared.settings.trustedProxies)
+        var gate = ReaderGate(reader: reader, shared: shared)
+        let arrival = Arrival(place: services.place(client), isSecure: isSecure, port: port, mirrors: mirrors)
+        var request = ReaderRequest(download, head, by: reader, arrival, shared)
+        (request.isDownload, request.query.hasWaited) = (false, false)
+        if services.downloads?.admits(ReaderDownload(download, head, isLaterPart: false)) == false {
+            request.obstacle = .account
+        }
+        var verdict = Verdict.refuse(.blocked)
+        if !gate.isBlocked(head, by: file.publisher) { verdict = gate.verdict(on: &request, reserving: file.length.bytes) }
+        let decision = services.routing.explain(request.query, at: services.now())
+        return Explanation(verdict, decision, request) { obstacle in
+            gate.refusal(for: obstacle, to: request) { $0.hasMirrors = !mirrors.isEmpty }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+import Primitives
+import Routing
+import Testing
+
+struct HolderCheckTests {
+    /// Holders, the nearest first, that have to be checked before clients are sent to them, except the last.
+    private let nodes = (1...5 as ClosedRange<UInt64>).map { number in
+        Table.node(number, Table.place(52.52 - Double(number), 13.40), trustedUntil: number < 5 ? .zero : nil)
+    }
+
+    @Test func `a client waits until holders that have not answered lately are checked`() {
+        let router = Table.router(nodes)
+        var query = Table.query(from: Table.berlin)
+        let decision = router.preview(query, at: Table.now)
+        #expect(decision.choice == .redirect(nodes[0]))
+        #expect(decision.needsCheck)
+        #expect(decision.holdersToCheck == (1...3).map { Table.id($0) })
+        query.hasWaited = true
+        #expect(Table.router(nodes.dropLast()).preview(query, at: Table.now).holdersToCheck.isEmpty)
+    }
+
+    @Test func `a holder that a client has come back from is checked while the client is sent to another`() {
+        let router = Table.router(nodes)
+        var query = Table.query(from: Table.berlin)
+        query.avoided = nodes.dropLast().map(\.id.short)
+        let decision = router.preview(query, at: Table.now)
+        #expect(decision.choice == .redirect(nodes[4]) && !decision.needsCheck)
+        #expect(decision.holdersToCheck == (1...4).map { Table.id($0) })
+    }
+}
