@@ -141,7 +141,10 @@ let package = Package(
         module("Certificates", ["Primitives", crypto] + certificates),
         module(
             "Edge",
-            ["Overlay", "Serving", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")]
+            [
+                "Overlay", "Serving", "Torrent", "Transport", "CLinux",
+                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            ]
                 + nio),
         module("Operations", ["Overlay", "Serving"]),
         module("Buckets", ["Operations", "Storage", "Transport", "XMLTree", crypto]),

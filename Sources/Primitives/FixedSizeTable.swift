@@ -20,7 +20,9 @@ public struct FixedSizeTable<Value> {
     }
 
     public mutating func set(_ value: Value, for key: UInt64, rank: Int64) {
-        if slots.isEmpty { (slots, values) = (Array(repeating: (0, .min), count: size), Array(repeating: nil, count: size)) }
+        if slots.isEmpty {
+            (slots, values) = (Array(repeating: (0, .min), count: size), Array(repeating: nil, count: size))
+        }
         var chosen = places(of: key).lowerBound
         for place in places(of: key) where slots[chosen].key != key {
             if slots[place].key == key || slots[place].rank < slots[chosen].rank { chosen = place }

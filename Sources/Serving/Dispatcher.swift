@@ -57,7 +57,8 @@ public struct Dispatcher: Sendable {
         case .here where route.callsWitness && !request.hasFailed:
             return request.redirect(to: .holder(router.own, url: "", notes(on: request, route)))
         case .here where request.obstacle == nil: return .serve
-        case .redirect(let node): return request.redirect(to: .holder(node.id, url: node.url, notes(on: request, route)))
+        case .redirect(let node):
+            return request.redirect(to: .holder(node.id, url: node.url, notes(on: request, route)))
         case .here: reason = .holders(.exhausted)
         case .unknown: reason = .unknown
         case .gone(let absence): reason = .gone(absence)

@@ -8,7 +8,9 @@ public struct Explanation: Sendable {
     /// How long this node, which has the file, refuses it to this reader for having had its part.
     public private(set) var limitedFor: Duration?
 
-    public init(_ decision: Decision, limitedFor: Duration? = nil) { (self.decision, self.limitedFor) = (decision, limitedFor) }
+    public init(_ decision: Decision, limitedFor: Duration? = nil) {
+        (self.decision, self.limitedFor) = (decision, limitedFor)
+    }
 
     /// For a file that is not offered.
     public init(_ absence: GoneReason?) {
@@ -24,7 +26,9 @@ public struct Explanation: Sendable {
         case (_, .nobody(let reason)): refusal = refuse(.holders(reason))
         default: break
         }
-        if case .part(_, let pause)? = request.obstacle, request.obstacle?.isOfReader == true, request.file.own == .complete {
+        if case .part(_, let pause)? = request.obstacle, request.obstacle?.isOfReader == true,
+            request.file.own == .complete
+        {
             limitedFor = pause
         }
     }

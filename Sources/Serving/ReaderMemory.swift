@@ -75,7 +75,8 @@ struct ReaderMemory: Sendable {
             request.query.avoided = avoided(by: request, returns, at: now)
         }
         if let visit, request.query.avoided.contains(visit.stop.node) {
-            lesson.missed = lesson.missed.filter { $0.node != visit.stop.node }.suffix(Self.missedLimit - 1) + [visit.stop]
+            lesson.missed =
+                lesson.missed.filter { $0.node != visit.stop.node }.suffix(Self.missedLimit - 1) + [visit.stop]
             (lesson.doubtful, lesson.at) = (visit.isSure ? lesson.doubtful : visit.stop, now)
             lessons.set(lesson, for: request.reader, rank: now.nanoseconds)
             request.failedVisit = visit
@@ -118,7 +119,8 @@ struct ReaderMemory: Sendable {
     }
 
     private func avoided(by request: ReaderRequest, _ returns: HolderReturns, at now: Instant) -> [ShortID] {
-        guard let known = attempts[request.bytesKey], now - known.last <= Self.lifetime.attempts, known.count < Self.crowd
+        guard let known = attempts[request.bytesKey], now - known.last <= Self.lifetime.attempts,
+            known.count < Self.crowd
         else { return [] }
         return known.stops.indices.dropLast(now - known.last < Self.together ? 1 : 0).compactMap {
             known.stops[$0]?.unexplained(returns)?.node
@@ -126,7 +128,8 @@ struct ReaderMemory: Sendable {
     }
 
     private mutating func noteAttempt(at stop: Stop, of request: ReaderRequest, at now: Instant) {
-        var known = attempts[request.bytesKey].flatMap { now - $0.last <= Self.lifetime.attempts ? $0 : nil } ?? Attempts()
+        var known =
+            attempts[request.bytesKey].flatMap { now - $0.last <= Self.lifetime.attempts ? $0 : nil } ?? Attempts()
         (known.last, known.count) = (now, min(known.count + 1, Self.crowd))
         let last = known.stops.count - 1
         for index in (known.stops.indices.first { known.stops[$0]?.node == stop.node } ?? 0)..<last {

@@ -34,23 +34,35 @@ public struct Refusal: Equatable, Sendable {
             case .gone(let reason): (reason == .blocked ? 451 : 410, nil, "\(reason)")
             case .blocked: (403, nil, "The publisher has blocked requests like this one.")
             case .budget(let pause):
-                (503, pause, "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
-            case .firstCopy: (503, .unreachablePause, "This file is being copied to another node; try again in a moment.")
-            case .holders(let reason): (503, reason >= .withoutHTTPS ? .unreachablePause : .busyPause, "\(reason.sentence).")
+                (
+                    503, pause,
+                    "This file has used up the budget that its publisher has set; try again in \(Self.text(pause))."
+                )
+            case .firstCopy:
+                (503, .unreachablePause, "This file is being copied to another node; try again in a moment.")
+            case .holders(let reason):
+                (503, reason >= .withoutHTTPS ? .unreachablePause : .busyPause, "\(reason.sentence).")
             case .share, .account: (503, .busyPause, "This node has no allowance left for copies.")
             case .part(_, until: nil):
-                (429, .busyPause, "Your downloads have reached this node's limit for one reader; try again when one ends.")
+                (
+                    429, .busyPause,
+                    "Your downloads have reached this node's limit for one reader; try again when one ends."
+                )
             case .part(let group, let pause): (429, pause, "\(group.sentence); try again later.")
             case .requestsOfPrefix:
                 (429, .busyPause, "This node is answering too many requests from your network; try again in a moment.")
             // A crowd that came back every few seconds would spend the allowance on handshakes.
-            case .memory: (503, .unreachablePause, "This node is serving as many readers as it can; try again in a moment.")
+            case .memory:
+                (503, .unreachablePause, "This node is serving as many readers as it can; try again in a moment.")
             case .unreadable: (503, .unreachablePause, "This node cannot read the file now.")
             case .noLease: (503, .unreachablePause, "This node cannot save its allowance record now.")
             case .suspended: (503, .unreachablePause, "This node serves no files now. Its operator has been told why.")
             case .samples: (429, .unreachablePause, "This node sends no such sample now.")
             case .copies:
-                (429, .unreachablePause, "Your node's branch has already downloaded this file several times; ask another holder.")
+                (
+                    429, .unreachablePause,
+                    "Your node's branch has already downloaded this file several times; ask another holder."
+                )
             }
         self.init(obstacle, status, after: pause, sentence)
     }
@@ -83,15 +95,20 @@ public struct Diagnosis: Sendable {
 
     /// - Parameter untilAffordable: when this node can pay for the response, beside what it keeps from its own file.
     public init(_ usage: AllowanceSnapshot, untilPeriodEnds: Duration, untilAffordable: Duration) {
-        (self.usage, self.untilPeriodEnds, self.untilAffordable) = (usage, max(.seconds(1), untilPeriodEnds), untilAffordable)
+        (self.usage, self.untilPeriodEnds, self.untilAffordable) = (
+            usage, max(.seconds(1), untilPeriodEnds), untilAffordable
+        )
     }
 }
 
 extension Dispatcher {
     /// The true reason, and the time after which another request can succeed.
-    public func refusal(for obstacle: Obstacle, to request: ReaderRequest, _ facts: Diagnosis, at now: Instant) -> Refusal {
+    public func refusal(for obstacle: Obstacle, to request: ReaderRequest, _ facts: Diagnosis, at now: Instant)
+        -> Refusal
+    {
         if obstacle == .unreadable, facts.isUnposted {
-            return Refusal(obstacle, soon: .busyPause, "This file has just changed at its source, or has not arrived from there.")
+            return Refusal(
+                obstacle, soon: .busyPause, "This file has just changed at its source, or has not arrived from there.")
         }
         guard obstacle.isScarcity || obstacle == .holders(.unreachable) else { return Refusal(obstacle) }
         let exclusions = router.explain(request.query, at: now).exclusions
@@ -134,13 +151,15 @@ extension Dispatcher {
         if case let holders = exclusions.filter({ $0.reason == .withoutHTTPS }).map(\.node), !holders.isEmpty {
             var refusal = Refusal(
                 obstacle, until: min(.seconds(3600), facts.untilPeriodEnds),
-                "The nodes that could still send this file have no certificate for https", or: "tell its publisher, or ")
+                "The nodes that could still send this file have no certificate for https", or: "tell its publisher, or "
+            )
             refusal.holdersWithoutHTTPS = holders
             return refusal
         }
         if facts.hasMirrors {
             return Refusal(
-                obstacle, until: min(.seconds(300), facts.untilPeriodEnds), "\(reason), and no mirror can send it to you now")
+                obstacle, until: min(.seconds(300), facts.untilPeriodEnds),
+                "\(reason), and no mirror can send it to you now")
         }
         let untilRenewed = untilEnd(of: obstacle, facts)
         return Refusal(obstacle, until: min(untilRenewed, router.untilLent(request.query) ?? untilRenewed), reason)
@@ -158,7 +177,8 @@ extension Dispatcher {
     private func isOnlyReserved(_ request: ReaderRequest, _ facts: Diagnosis, at now: Instant) -> Bool {
         guard facts.usage.reserved != .zero else { return false }
         var query = request.query
-        query.ownRemaining = max(.zero, facts.usage.limits.room(for: .serving, beside: facts.usage.spent) - facts.overhead)
+        query.ownRemaining = max(
+            .zero, facts.usage.limits.room(for: .serving, beside: facts.usage.spent) - facts.overhead)
         return router.preview(query, at: now).choice == .here
     }
 }

@@ -90,7 +90,8 @@ struct VirtualClient {
     func groups(atPublisher: Bool) -> ReaderGroups {
         let block = isCrawler ? location.word : waster?.block ?? location.word
         var groups = ReaderGroups(
-            address: block &+ (waster?.kind == .block ? location.word % 256 : 0), block: needsSureHolder ? ~block : block,
+            address: block &+ (waster?.kind == .block ? location.word % 256 : 0),
+            block: needsSureHolder ? ~block : block,
             isAtPublisher: atPublisher)
         (groups[.crawlers], groups[.file]) = (isCrawler ? 0 : nil, atPublisher ? file.bytes.words.0 : nil)
         return groups

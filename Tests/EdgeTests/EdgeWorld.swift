@@ -36,7 +36,8 @@ final class EdgeWorld: Sendable {
     private let files: OneFile
 
     init(
-        length: Int = 100_000, share: ByteCount = .gigabytes(10), copy: RoutingFile.OwnCopy = .complete,
+        length: Int = 100_000, share: ByteCount = .gigabytes(10), spent: ClassTotals = .zero,
+        copy: RoutingFile.OwnCopy = .complete,
         name: String = "a film.mp4", mediaType: String = "video/mp4", meter: Lender.Policy = .generous,
         settings change: (inout EdgeSettings) -> Void = { _ in }, verification: (any OutgoingPieceVerifier)? = nil,
         isVerifying: Bool = false, networkName: String? = nil, run: RunID? = nil,
@@ -45,9 +46,9 @@ final class EdgeWorld: Sendable {
     ) async throws {
         let (own, member) = (Identity.generate(), Identity.generate())
         (self.own, self.member, statementVerifier) = (own, member, StatementVerifier(founder: member.nodeID))
-        let lender = Lender(meter)
+        let lender = Lender(meter, after: spent)
         allowance = LockedAllowance(
-            AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero)
+            AllowanceMeter(limits: AllowanceLimits(share: share), spent: spent, durable: spent)
         ) { lender.renew($0) }
         lender.lend(to: allowance)
         var generator = SeededGenerator(seed: UInt64(length))
@@ -203,10 +204,12 @@ final class Lender: Sendable {
     }
 
     private let policy: Policy
+    /// What was spent before the first lease, which is given at once.
+    private let first: ClassTotals
     private let allowance = Mutex<LockedAllowance?>(nil)
 
-    init(_ policy: Policy) {
-        self.policy = policy
+    init(_ policy: Policy, after first: ClassTotals = .zero) {
+        (self.policy, self.first) = (policy, first)
     }
 
     func lend(to allowance: LockedAllowance) {
@@ -225,7 +228,7 @@ final class Lender: Sendable {
             }
         }
         if case .once = policy, usage.durable != .zero { return }
-        if usage.spent == .zero { return allowance.extend(to: durable) }
+        if usage.spent == first { return allowance.extend(to: durable) }
         DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(1)) { [durable] in
             allowance.extend(to: durable)
         }
@@ -285,6 +288,7 @@ final class TestRequestHandler: EdgeBackend {
     let seenAs = Mutex<[IPAddress?]>([])
     let joinAnswer = Mutex((status: 200, body: Array("welcome".utf8)))
     let onResolve = Mutex<(@Sendable (FileID) -> Void)?>(nil)
+    let lookUps = Mutex(0)
     let delay = Mutex<(@Sendable () async -> Void)?>(nil)
     let outcome = Mutex(LookUpOutcome.settled)
     let kept = Mutex<Manifest?>(nil)
@@ -303,6 +307,7 @@ final class TestRequestHandler: EdgeBackend {
     }
 
     func resolve(_ file: FileID) async -> LookUpOutcome {
+        lookUps.withLock { $0 += 1 }
         onResolve.withLock { $0 }?(file)
         await delay.withLock { $0 }?()
         return outcome.withLock { $0 }

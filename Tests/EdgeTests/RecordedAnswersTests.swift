@@ -60,7 +60,8 @@ import Testing
         let world = try await EdgeWorld(
             share: here == .shareSpent ? ByteCount(100_000) : .gigabytes(10),
             services: { ($0.website, $0.paths, $0.downloads, $0.support) = (owner, owner, owner, owner) })
-        let file = world.facts(of: world.file, here == .noCopy ? .none : .complete, holders: friend == .none ? [] : [other])
+        let file = world.facts(
+            of: world.file, here == .noCopy ? .none : .complete, holders: friend == .none ? [] : [other])
         owner.file.withLock { $0 = file }
         world.route(
             other, url: friend == .onlyHTTPS ? "https://friend.example" : "http://friend.example",
@@ -110,7 +111,9 @@ private final class Owner: WebsiteBackend, PathBackend, DownloadObserver, Suppor
     func isOfMember(_ segment: String, at head: HTTPRequestHead) -> Bool { false }
     func networkURL(ofName name: String, of publisher: NodeID) -> String? { nil }
 
-    func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)? { isSpent ? nil : { @Sendable _, _ in } }
+    func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)? {
+        isSpent ? nil : { @Sendable _, _ in }
+    }
     func admits(_ download: ReaderDownload) -> Bool { !isSpent }
     func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID) {}
     func beginCopy(of file: FileID, size: ByteCount) -> (@Sendable (Int64) -> Void)? { nil }

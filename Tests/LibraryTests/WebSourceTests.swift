@@ -150,6 +150,7 @@ import Transport
         _ = try await world.read(file.name)
         for found in [first, try await world.find(file.name)] {
             #expect(found.isBound == file.isBound && found.fields[file.field] == (file.isBound ? file.value : nil))
+            #expect(found.mayLeavePath == ["X-Robots-Tag", "Content-Language"].contains(file.field))
         }
     }
 

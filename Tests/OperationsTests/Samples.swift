@@ -252,7 +252,9 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return HandoverProgress(left: 1, of: 3)
     }
 
-    func why(_ file: FileID, from: IPAddress) async throws -> Explanation { Explanation(decision, limitedFor: .seconds(60)) }
+    func why(_ file: FileID, from: IPAddress) async throws -> Explanation {
+        Explanation(decision, limitedFor: .seconds(60))
+    }
     func place(of address: IPAddress) async -> Place? { Sample.berlin }
 }
 

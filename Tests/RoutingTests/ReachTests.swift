@@ -125,7 +125,8 @@ import Testing
                 .preview(query, at: Table.now).choice
         }
         let back = Choice.redirect(Table.node(1, Table.dallas, remaining: .zero))
-        #expect(choices == (canServe == false ? [.nobody(.exhausted), .nobody(.exhausted)] : [back, .nobody(.unproven)]))
+        #expect(
+            choices == (canServe == false ? [.nobody(.exhausted), .nobody(.exhausted)] : [back, .nobody(.unproven)]))
     }
 }
 

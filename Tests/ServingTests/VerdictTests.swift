@@ -36,7 +36,9 @@ private struct Publisher {
         return dispatcher.resolve(&request, at: now)
     }
 
-    mutating func ask(after pause: Duration = .seconds(2), _ change: (inout ReaderRequest) -> Void = { _ in }) -> Verdict {
+    mutating func ask(after pause: Duration = .seconds(2), _ change: (inout ReaderRequest) -> Void = { _ in })
+        -> Verdict
+    {
         var request = request()
         change(&request)
         return verdict(on: &request, after: pause)
@@ -80,9 +82,13 @@ extension Verdict {
         #expect(node.ask { $0.query.hasWaited = true }.holder == friend(2).id)
     }
 
-    @Test(arguments: [true, false]) func `is to wait once for a suspected holder, and never for a dead one`(isSuspected: Bool) {
+    @Test(arguments: [true, false]) func `is to wait once for a suspected holder, and never for a dead one`(
+        isSuspected: Bool
+    ) {
         let away = friend(2, isAlive: false, isSuspected: isSuspected)
-        for (holders, reason) in [([away], Unavailability.unreachable), ([away, friend(3, remaining: .zero)], .exhausted)] {
+        for (holders, reason) in [
+            ([away], Unavailability.unreachable), ([away, friend(3, remaining: .zero)], .exhausted),
+        ] {
             var node = Publisher(friends: holders)
             #expect(node.ask() == (isSuspected ? .wait(.holders) : .refuse(.holders(reason))))
             #expect(node.ask { $0.query.hasWaited = true } == .refuse(.holders(reason)))
@@ -113,12 +119,17 @@ extension Verdict {
             return node.ask { ($0.binding, $0.obstacle, $0.hasFailed) = (binding, .share, true) }
         }
         #expect(verdict(.hereFirst).holder == friend(2).id)
-        #expect([verdict(.hereOnly), verdict(.supported), verdict(.webSeed)] == [.refuse(.share), .redirect(.publisher), .wait(.room)])
+        #expect(
+            [verdict(.hereOnly), verdict(.supported), verdict(.webSeed)] == [
+                .refuse(.share), .redirect(.publisher), .wait(.room),
+            ])
     }
 
     @Test func `keeps a program that follows no redirect to https from such a holder`() throws {
         let secure = friend(2, url: "https://friend.example")
-        var (node, request) = (Publisher(copy: .complete, friends: [secure]), Publisher(friends: []).request(.keepsScheme))
+        var (node, request) = (
+            Publisher(copy: .complete, friends: [secure]), Publisher(friends: []).request(.keepsScheme)
+        )
         #expect(node.verdict(on: &request) == .serve)
         #expect(try node.refusal(.keepsScheme, after: .share).sentence.contains("begin the link with https"))
         node.dispatcher.router.apply(.furtherURLs(secure.id, ["http://friend.example"]))
@@ -129,7 +140,8 @@ extension Verdict {
     }
 
     @Test(arguments: [
-        (Obstacle.share, "Every node", 5000), (.account, "account", 9000), (.part(of: .file, until: .seconds(70)), "its part", 70),
+        (Obstacle.share, "Every node", 5000), (.account, "account", 9000),
+        (.part(of: .file, until: .seconds(70)), "its part", 70),
     ])
     func `names what is lacking, and when that ends`(obstacle: Obstacle, words: String, seconds: Int) throws {
         var node = Publisher(copy: .complete, friends: [])

@@ -43,7 +43,8 @@ import Testing
                 "This node does not serve that reader until 2023-11-14 22:13:20Z: " + overuse,
             ])
         (limited.choice, limited.refusal) = (.nobody, RefusalView(status: 429, sentence: "You have had enough."))
-        #expect(WhyCommand.lines(limited)[0] == "A reader from 192.0.2.7 (at 52.52,13.40) gets 429: “You have had enough”.")
+        #expect(
+            WhyCommand.lines(limited)[0] == "A reader from 192.0.2.7 (at 52.52,13.40) gets 429: “You have had enough”.")
         var gone = decision
         (gone.choice, gone.candidates, gone.exclusions) = (.gone, [], [])
         let place = "A reader from 192.0.2.7 (at 52.52,13.40) gets 410: "

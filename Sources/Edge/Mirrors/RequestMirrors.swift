@@ -24,7 +24,9 @@ final class RequestMirrors {
 
     /// Call this if the mirror has not confirmed that it has the file.
     func doubt(_ link: MirrorLink) {
-        if let index = links.firstIndex(where: { $0.offer.id == link.offer.id }) { links[index].forRouter.isChecked = false }
+        if let index = links.firstIndex(where: { $0.offer.id == link.offer.id }) {
+            links[index].forRouter.isChecked = false
+        }
     }
 
     /// The date that the request's conditions are compared with. A mirror's date shows that the reader has the whole file from there.
@@ -87,7 +89,9 @@ extension MirrorWish {
         }
         // A file that keeps a future date would hide the next version.
         let isAhead = version.modified ?? .min > resource.foundAt.milliseconds / 1000
-        if isAhead, head.traits.contains(.keepsDates) || head.traits.contains(.mayKeepDates) && isAffordable { return false }
+        if isAhead, head.traits.contains(.keepsDates) || head.traits.contains(.mayKeepDates) && isAffordable {
+            return false
+        }
         // If the mirror's date were earlier, it would tell the reader to keep an outdated file.
         if let known = head.value(of: "if-modified-since").flatMap(HTTPDate.second), version.modified ?? .max < known {
             return false

@@ -32,7 +32,9 @@ extension HTTPRequestHead {
     }
 
     /// Whether a program that syncs asks for a path, here or before a redirect.
-    func isSyncing(_ link: RequestedLink) -> Bool { traits.contains(.syncs) && (link.isAtPath || queryValue("at") != nil) }
+    func isSyncing(_ link: RequestedLink) -> Bool {
+        traits.contains(.syncs) && (link.isAtPath || queryValue("at") != nil)
+    }
 
     /// Whether a folder's own `index.html` takes the place of its list.
     var wantsOwnIndex: Bool { !traits.contains(.readsLists) && queryOfLink == nil }

@@ -68,7 +68,8 @@ extension FirstCopy {
     ) {
         let resource = request.resource
         guard resource.file.publisher == services.own, head.method == .get, resource.signer == nil, !hasMirror,
-            !resource.file.id.isPrivate, !head.traits.contains(.crawls), let support = services.support, case let allowance = services.allowance
+            !resource.file.id.isPrivate, !head.traits.contains(.crawls), let support = services.support,
+            case let allowance = services.allowance
         else { return nil }
         self.init(
             of: resource.file, size: ByteCount(request.bytes.count), waited: waited, usage: { allowance.usage },

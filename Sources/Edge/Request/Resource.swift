@@ -101,7 +101,7 @@ final class Resource: Sendable {
         case .link: isWebSeed ? .webSeed : .none
         case .stableName: .stableName
         case .supported: .supported
-        case .path(let path) where isBoundToPath: path.mayLeavePath ? .hereFirst : .hereOnly
+        case .path(let path) where isBoundToPath: path.mayLeavePath && !isUnposted ? .hereFirst : .hereOnly
         case .path: file.length <= PathFile.smallLimit && file.own == .complete ? .hereFirst : .none
         }
     }

@@ -44,8 +44,12 @@ public struct ContentHeaders: Equatable, Sendable {
 
     var mayHaveScripts: Bool { Self.isPage(mediaType) }
 
-    /// nginx compresses only HTML unless it is told otherwise. So scripts that save other files may offer gzip, and not unpack it.
-    var isCompressible: Bool { Self.essence(of: mediaType) == "text/html" }
+    var isHTML: Bool { Self.essence(of: mediaType) == "text/html" }
+
+    /// Whether it is a part of a web page.
+    var isCompressible: Bool {
+        isHTML || ["text/css", "/javascript", "image/svg+xml"].contains(where: Self.essence(of: mediaType).hasSuffix)
+    }
 
     /// Whether an origin's `Content-Disposition` says nothing that `disposition` does not say too.
     public func implies(disposition other: String) -> Bool {

@@ -156,7 +156,8 @@ extension Connection {
         if let signer, !services.statementVerifier.isAdmitted(signer) { return answer(partner: signer, at: link) }
         if let signer, let name = head.queryValue("object") { return answer(object: head.text(name), to: signer) }
         let asksForPage =
-            link.name.isEmpty && (head.only("range") == nil && wantsPage || head.traits.contains(.makesPreviews) && mayGetPage)
+            link.name.isEmpty
+            && (head.only("range") == nil && wantsPage || head.traits.contains(.makesPreviews) && mayGetPage)
         if asksForPage, let path = services.website?.page(replacing: link.file, account: head.publishingAccount) {
             return respond(
                 WebResponse(.found, fields: [("Location", path), ("Cache-Control", "no-store")]), traffic: .answers
@@ -180,7 +181,9 @@ extension Connection {
         // A member that has posted the same bytes sends its own readers.
         let isOfMember = file.isClaimedByMember && wasRedirected(for: file)
         if signer == nil, !isOfMember, gate.isBlocked(head, by: file.publisher) { return refuse(Refusal(.blocked)) }
-        if signer == nil, !link.isAtPath, let path = head.neighbour(of: link), let url = url(of: path, by: file.publisher) {
+        if signer == nil, !link.isAtPath, let path = head.neighbour(of: link),
+            let url = url(of: path, by: file.publisher)
+        {
             return redirect(to: url, path: path)
         }
         let resource = Resource(file, at: link, for: signer, head, shared)

@@ -50,7 +50,9 @@ extension Connection {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
         if reader.demand == .refused { request.resource.path?.note(.refused) }
-        if reader.obstacle?.isOfReader == true, isFromProxy || head.addressFromCDN != nil, head.namesReader(behind: client) {
+        if reader.obstacle?.isOfReader == true, isFromProxy || head.addressFromCDN != nil,
+            head.namesReader(behind: client)
+        {
             services.reportProxies(.further(client))
         }
         guard reader.isDownload, reader.query.sender != nil, head.queryValue("direct") == nil else { return }
@@ -159,7 +161,11 @@ extension Connection {
         ask {
             _ = try? await Task.sleep(for: pause)
         } then: { connection, _ in
-            if connection.current.heldTimes > 0, connection.reader.inputEnded { connection.linger() } else { connection.answer() }
+            if connection.current.heldTimes > 0, connection.reader.inputEnded {
+                connection.linger()
+            } else {
+                connection.answer()
+            }
         }
     }
 

@@ -72,10 +72,12 @@ extension Connection {
             to: request, on: self, status, head: bytes, file: file,
             remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,
             reservation: reservation, timer: downloadTimer(for: request),
-            countSent: fetched == 0 ? countSent : { [gate] in
-                countSent($0, $1)
-                gate.charge(unread: fetched - $0, of: request.file)
-            })
+            countSent: fetched == 0
+                ? countSent
+                : { [gate] in
+                    countSent($0, $1)
+                    gate.charge(unread: fetched - $0, of: request.file)
+                })
         phase = .sending(response)
         expect(within: settings.paceCheckInterval)
         response.pump()

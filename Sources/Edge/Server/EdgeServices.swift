@@ -46,13 +46,16 @@ public final class RoutingTable: Sendable {
         dispatcher.withLock { $0.router.absence(of: id) }
     }
 
-    func recall(_ request: inout ReaderRequest, at now: Instant) { dispatcher.withLock { $0.recall(&request, at: now) } }
+    func recall(_ request: inout ReaderRequest, at now: Instant) {
+        dispatcher.withLock { $0.recall(&request, at: now) }
+    }
 
     func resolve(_ request: inout ReaderRequest, at now: Instant) -> Verdict {
         dispatcher.withLock { $0.resolve(&request, at: now) }
     }
 
-    func refusal(for obstacle: Obstacle, to request: ReaderRequest, _ diagnosis: Diagnosis, at now: Instant) -> Refusal {
+    func refusal(for obstacle: Obstacle, to request: ReaderRequest, _ diagnosis: Diagnosis, at now: Instant) -> Refusal
+    {
         dispatcher.withLock { $0.refusal(for: obstacle, to: request, diagnosis, at: now) }
     }
 
@@ -80,7 +83,9 @@ public final class RoutingTable: Sendable {
         dispatcher.withLock { $0.router.takeUse(ofSupporter: node) }
     }
 
-    func note(_ event: ReaderNews.Event, with member: ShortID) { dispatcher.withLock { $0.router.note(event, with: member) } }
+    func note(_ event: ReaderNews.Event, with member: ShortID) {
+        dispatcher.withLock { $0.router.note(event, with: member) }
+    }
 
     public func missesReaders(at node: NodeID) -> Bool { dispatcher.withLock { $0.router.missesReaders(at: node) } }
 

@@ -25,7 +25,9 @@ extension PublicServer {
             request.obstacle = .account
         }
         var verdict = Verdict.refuse(.blocked)
-        if !gate.isBlocked(head, by: file.publisher) { verdict = gate.verdict(on: &request, reserving: file.length.bytes) }
+        if !gate.isBlocked(head, by: file.publisher) {
+            verdict = gate.verdict(on: &request, reserving: file.length.bytes)
+        }
         let decision = services.routing.explain(request.query, at: services.now())
         return Explanation(verdict, decision, request) { obstacle in
             gate.refusal(for: obstacle, to: request) { $0.hasMirrors = !mirrors.isEmpty }

@@ -28,7 +28,9 @@ struct SeedingClaim {
         else { return nil }
         // Packets for tiny requests, and bytes that are read only to be hashed, count too.
         let size = Int64(max(batch.length, batch.reads.count)) + 2 * connection.cost.frame
-        guard let ticket = try? connection.gate.reserve(size, of: file, unlimited: connection.noteUnnamedClient) else { return nil }
+        guard let ticket = try? connection.gate.reserve(size, of: file, unlimited: connection.noteUnnamedClient) else {
+            return nil
+        }
         var download = ReaderDownload(file: file, bytes: batch.payload, client: peer, userAgent: "")
         (download.name, download.extent) = (name, .part)
         (self.connection, self.download, quota) = (connection, download, (ticket, size))

@@ -50,7 +50,7 @@ extension Resource {
 }
 
 extension Connection {
-    /// Sends a file, or else chooses another holder. A source's HTML is compressed, as its site would do.
+    /// Sends a file, or else chooses another holder. A source's web pages are compressed, as its site would do.
     func sendToReader(_ request: FileRequest) {
         guard let paths = services.paths, isCompressible(request) else { return send(request, as: nil) }
         ask {
@@ -69,6 +69,8 @@ extension Connection {
     private func isCompressible(_ request: FileRequest) -> Bool {
         request.resource.mayBeCompressed && head.method == .get && !head.has("range") && head.acceptsGzip
             && !head.isSyncing(request.link)
+            // A script that saves a file may offer gzip, and not unpack it. Browsers state a language.
+            && (ContentHeaders(of: request.resource).isHTML || head.has("accept-language"))
             // Nothing is fetched for a reader who will be refused.
             && gate.limit(on: request.bytesToReserve, of: request.file) == nil
     }

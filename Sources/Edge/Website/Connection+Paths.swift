@@ -11,9 +11,11 @@ extension Connection {
     var requestByStableName: FileRequest? {
         let slash = UInt8(ascii: "/")
         guard head.method == .get, !head.isSignedByNode, head.queryOfLink == nil, !head.has("if-none-match"),
-            !head.has("if-modified-since"), let middle = decodedPath.firstIndex(of: slash), head.bytes[head.path].last != slash,
+            !head.has("if-modified-since"), let middle = decodedPath.firstIndex(of: slash),
+            head.bytes[head.path].last != slash,
             case let account = String(decoding: decodedPath[..<middle], as: UTF8.self), !isOfMember(account),
-            let named = services.website?.file(named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self), of: account),
+            let named = services.website?.file(
+                named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self), of: account),
             !PathFile.isBound(named.name), let file = services.routing.file(named.file), file.publisher == services.own,
             !file.id.isPrivate
         else { return nil }

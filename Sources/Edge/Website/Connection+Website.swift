@@ -90,7 +90,9 @@ extension Connection {
     }
 
     private func send(_ response: WebResponse) {
-        if [.movedPermanently, .found, .seeOther].contains(response.status), head.mayLoseRange { return redirect(to: .trial, home: nil) }
+        if [.movedPermanently, .found, .seeOther].contains(response.status), head.mayLoseRange {
+            return redirect(to: .trial, home: nil)
+        }
         guard let traffic = traffic(for: response) else {
             let pause = max(.seconds(1), services.untilAffordable(ByteCount(response.body.count)))
             return askToRetry(after: pause, "This node has spent its allowance.")

@@ -75,7 +75,7 @@ public struct PathFile: Sendable {
     public var fields: [String: String] = [:]
     /// Whether only this node can send it rightly, whatever its name.
     public var isBound = false
-    /// Whether even a playlist is redirected if this node cannot send it. One without a folder may name whole URLs.
+    /// Whether even a bound file is redirected if this node cannot send it. A playlist without a folder may name whole URLs.
     public var mayLeavePath = false
 
     public var note: @Sendable (Event) -> Void = { _ in }

@@ -51,11 +51,11 @@ extension Library {
         }
     }
 
-    /// Whether the operator has ended this claim, while others keep the file posted.
-    func isWithdrawn(_ file: FileID, atSource key: String) -> Bool {
+    /// Whether only others keep the file posted: the operator has ended this claim, or had denied the file when it was read.
+    func lacksClaim(on file: FileID, atSource key: String) -> Bool {
         guard let claims = store.readIndex({ $0.detailed[file] }) else { return false }
         let (owner, path) = Claim.ownerAndPath(inSourceKey: key)
-        return claims.contains { $0.isWithdrawn && $0.owner == owner && $0.key == path }
+        return !claims.contains { !$0.isWithdrawn && $0.owner == owner && $0.key == path }
     }
 
     /// Gives a source's file the usual number of copies.

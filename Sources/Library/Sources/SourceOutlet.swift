@@ -43,7 +43,7 @@ struct LibraryOutlet: SourceOutlet {
     func isDenied(_ file: FileID) -> Bool { library.isDenied(file) }
 
     func stands(_ file: FileID, at key: String) async -> Bool {
-        await host.answers(for: file) && !library.isWithdrawn(file, atSource: key) || library.isDenied(file)
+        await host.answers(for: file) && !library.lacksClaim(on: file, atSource: key) || library.isDenied(file)
     }
 
     func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) async throws {

@@ -81,7 +81,8 @@ extension SourcePaths {
     func askForCopiesIfPaid(_ key: String) async {
         guard let posted = paths[key]?.posted, !posted.hasAskedForCopies,
             posted.demand.paysForCopies(of: posted.record.length),
-            !PathFile.isBound(Self.segments(of: key).last ?? ""), ownFields(of: posted.record.origin, at: key).isEmpty
+            !PathFile.isBound(Self.segments(of: key).last ?? ""),
+            CacheFields.areDispensable(ownFields(of: posted.record.origin, at: key))
         else { return }
         paths[key]?.posted?.record.wantsCopies = true
         changes.records[key] = paths[key]?.posted?.record

@@ -24,7 +24,8 @@ extension Website: DownloadObserver {
     }
 
     public func admits(_ download: ReaderDownload) -> Bool {
-        let refund = charge(download, to: library.permit(for: download.file, linkedAs: download.name, by: download.account).payer)
+        let refund = charge(
+            download, to: library.permit(for: download.file, linkedAs: download.name, by: download.account).payer)
         refund?(ByteCount(download.bytes.count))
         return refund != nil
     }
@@ -36,7 +37,8 @@ extension Website: DownloadObserver {
         let length = download.file.length.percent(download.extent == .unknown ? 100 : 150)
         let (allowances, name, household) = (library.allowances, account.name, download.household)
         let limit = account.limits.allowance?.percent(95)
-        guard allowances.take(ByteCount(download.bytes.count), of: length, for: name, limit: limit, by: household) else { return nil }
+        guard allowances.take(ByteCount(download.bytes.count), of: length, for: name, limit: limit, by: household)
+        else { return nil }
         return { allowances.giveBack($0, to: name, by: household) }
     }
 

@@ -37,8 +37,7 @@ LIGHT = [
     Client("curl", plain_file("app.tar.gz"), "app.tar.gz", shell('curl -fsSLOJ -D ~/heads "$LINK"')),
     Client("wget", plain_file(ODD_NAME), ODD_NAME, shell('wget -qS --tries 1 "$LINK" 2>~/heads'), ("wget",)),
     Client("pdf_viewer", plain_file("book.pdf"), "book.pdf", real_clients.pdf_viewer),
-    # An older holder would answer so many ranges with the whole file.
-    Client("updater", real_clients.installer, "setup.exe", real_clients.updater, must_be_redirected=False),
+    Client("updater", real_clients.installer, "setup.exe", real_clients.updater),
     Client("apt", real_clients.debian_repository, "", real_clients.apt, ("apt-utils",)),
     # git follows a redirect only for its first request.
     Client("git", real_clients.git_repository, "app.git", shell('git clone -q "$LINK" .; rm -rf .git'), ("git",),

@@ -12,6 +12,9 @@ struct CacheFields: Sendable {
     /// Such dates are in the first days of 1970 or 1980.
     private static let lastFixedDate: Int64 = 315_619_200
 
+    /// Whether a reader is better off without these fields than without the file.
+    static func areDispensable(_ fields: [String: String]) -> Bool { fields.keys.allSatisfy(passedOn.contains) }
+
     let head: AnswerHead
     /// When it arrived, in seconds since 1970.
     let received: Int64

@@ -47,9 +47,12 @@ def compression(scene: Scene) -> None:
             variants = again, scene.get(link, **GZIP), scene.get(link), scene.get(link, Range="bytes=9-")
             expect("  caches keep the variants apart", [each.response.headers.get_all("Vary") for each in variants], [["Accept-Encoding"]] * 4)
             expect("  what does not shrink", scene.get(link.replace("a.html", "noise.html"), **GZIP).outcome(noise), "right")
+            browser = GZIP | {"Accept-Language": "en"}
+            codings = [scene.get(link.replace("a.html", other), **browser).response.headers["Content-Encoding"] for other in ("a.js", "a.csv")]
+            expect("  a script and a table for a browser", codings, ["gzip", None])
             readings = {other: scene.get(link.replace("a.html", other), **GZIP) for other in DATA}
             found = [(reading.outcome(text + other.encode()), reading.response.headers["Vary"]) for other, reading in readings.items()]
-            expect("  other texts are sent as they are", found, [("right", None)] * len(DATA))
+            expect("  other texts are sent as they are", found, [("right", None)] * 4 + [("right", "Accept-Encoding")] * 2)
             scene.node.succeed("source", "remove", name)
 
 
