@@ -91,7 +91,7 @@ import Testing
 private final class Owner: WebsiteBackend, PathBackend, DownloadObserver, SupportBackend {
     let file = Mutex<RoutingFile?>(nil)
     private let isSpent: Bool
-    private var id: FileID { file.withLock { $0!.id } }
+    private var id: FileID { file.withLock { $0?.id } ?? FileID(.zero) }
 
     init(isSpent: Bool) { self.isSpent = isSpent }
 
