@@ -64,6 +64,7 @@ struct VirtualClient {
     var hasComeBack = false
     /// See `RoutingQuery.needsSureHolder`.
     var needsSureHolder = false
+    var waitedForCopy = Duration.zero
     /// The client has waited for a look-up of the file.
     var hasWaited = false
     /// The result of the look-up that the client waited for.

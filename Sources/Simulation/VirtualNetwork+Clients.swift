@@ -127,7 +127,10 @@ extension VirtualNetwork {
             if client.tried.isEmpty { clients[id]?.sender = notes.sender }
             if !confirmMirror(node, for: id, at: run) { redirect(id, to: node, isWitness: url.isEmpty, at: run) }
         case .redirect(.publisher), .redirect(.trial): sendBack(id, from: run)
-        case .wait: search(id, client.file, at: run)
+        case .wait(.copy(let pause)):
+            clients[id]?.waitedForCopy += pause
+            schedule(.client(id, at: run.node), after: pause)
+        case .wait(.holders), .wait(.room): search(id, client.file, at: run)
         case .refuse(let obstacle):
             guard let server = nodes[run.node].process?.publicServer else { return }
             let rest = server.period.ends - server.period.starts
@@ -156,6 +159,7 @@ extension VirtualNetwork {
         }
         var request = ReaderRequest(query, for: file, by: client.location.word, client.traits)
         (request.binding, request.isRange) = (isSupporter ? .supported : .none, query.bytes != nil)
+        request.waitedForCopy = client.waitedForCopy
         return request
     }
 
@@ -244,6 +248,7 @@ extension VirtualNetwork {
             return tell(.answered(id, outcome), id, at: run)
         }
         clients[id]?.stayedAway += pause
+        clients[id]?.waitedForCopy = .zero
         clients[id]?.tried = []
         clients[id]?.hasWaited = false
         let connecting = roundTrip(from: client.entry, to: client.location)

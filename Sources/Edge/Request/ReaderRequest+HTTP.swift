@@ -26,9 +26,9 @@ extension RoutingQuery {
         self.init(
             file: request.file.id, bytes: request.bytes, client: arrival.place, family: AddressFamilies(request.client),
             isSecure: arrival.isSecure, tried: tried, ownRemaining: services.allowance.remaining,
-            hasWaited: request.isResolved, network: request.client.network)
+            network: request.client.network)
         (port, carried, mirrors) = (arrival.port, arrival.carried, arrival.mirrors.map(\.forRouter))
-        isCrawler = head.traits.contains(.crawls)
+        (isCrawler, keepsScheme) = (head.traits.contains(.crawls), head.traits.contains(.keepsScheme))
         isPlayer = head.only("sec-fetch-dest").map { head.matches($0, "video") || head.matches($0, "audio") } ?? false
         losesConnection = head.losesConnection(forFileCalled: request.link.name)
         // Safari and Apple's players begin with these two bytes.
@@ -51,7 +51,7 @@ extension ReaderRequest {
         self.init(
             RoutingQuery(request, head, arrival, shared.services), for: resource.file, by: reader.identity, head.traits)
         (binding, isAtPath, waitedForCopy) = (resource.binding, resource.link.isAtPath, arrival.waitedForCopy)
-        isPrivate = resource.file.id.isPrivate
+        (isPrivate, query.hasWaited) = (resource.file.id.isPrivate, request.isResolved)
         isDownload = head.method == .get && !request.isLinkCheck
         isDescription = head.method == .head && head.isSyncing(resource.link)
         (isRange, mayLoseRange) = (request.range != .whole, head.mayLoseRange)

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote, urljoin, urlsplit
 
 from harness import browsers
 from harness.authorities import Authority
@@ -119,7 +119,7 @@ class Day:
         browser.press("Files")
         browser.wait_for_text("3 files")
         for file in self.files:
-            link = self.site + self.reader.request("GET", f"/{self.name}/{quote(file.name)}").fields["Location"]
+            link = urljoin(self.site, self.reader.request("GET", f"/{self.name}/{quote(file.name)}").fields["Location"])
             answer = download(link, authorities=self.authority.certificate)
             self.check(f"“{file.name}” has the right bytes", answer.sha256 == sha256(file), True)
         self.check("files left in uploads/", len(list((self.node.data / "uploads").iterdir())), 0)

@@ -219,7 +219,8 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
         [download(one).status for one in (f"{node.url}/carl/", link)],
         [404, 200],
     )
-    owner.submit("/-/settings", daily="7GB", replicas="2")
+    saved = owner.submit("/-/settings", daily="7GB", replicas="2")
+    check("the page takes new settings", (saved.status, re.findall('class="problem">([^<]*)', saved.text)), (303, []))
     check(
         "settings from the page",
         (node.ask("allowance")["today"]["limit"], "replicas: 2" in (node.data / "node.yaml").read_text()),
