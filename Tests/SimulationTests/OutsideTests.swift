@@ -39,11 +39,11 @@ import Testing
         #expect(served[0] >= served[1] - 6 && served[0] >= 194, "\(served)")
     }
 
-    @Test func `a crowd that comes before the first copy is told to come back`() throws {
+    @Test func `a crowd that comes before the first copy waits for it`() throws {
         let report = try report(
             "supports: project", files: "[{name: release, length: 2MB, publisher: project, posted: 60s}]",
             demand: "{crowds: [{file: release, at: 61s, for: 1s, requests: 150}]}")
-        #expect(report.service.served == 150 && report.service.returned > 0)
+        #expect(report.service.served == 150 && report.service.returned == 0)
     }
 
     @Test(arguments: ["stale", "parked", "crash"]) func `readers go to the last mirror that works`(fault: String) throws

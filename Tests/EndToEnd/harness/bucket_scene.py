@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager, suppress
+from http.client import IncompleteRead
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -146,7 +147,11 @@ class Scene:
         return {key[-52:]: key for key in keys if re.fullmatch(rf"{folder}/\.potluck-\w+/\w{{52}}", key)}
 
     def not_stored(self, files: Files, folder: str = "store") -> list[str]:
-        found = {file: self.bucket.request("GET", key) for file, key in self.stored(folder).items()}
+        found = {}
+        for file, key in self.stored(folder).items():
+            # An object that is being replaced breaks off, and counts as missing.
+            with suppress(IncompleteRead):
+                found[file] = self.bucket.request("GET", key)
         return [link[-20:] for link, content in files.items() if found.get(self.file_id(link)) != content]
 
     def file_id(self, link: str) -> str:

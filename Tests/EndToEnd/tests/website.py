@@ -219,12 +219,13 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
         [download(one).status for one in (f"{node.url}/carl/", link)],
         [404, 200],
     )
-    saved = owner.submit("/-/settings", daily="7GB", replicas="2")
+    # The kill has cost the node its last lease, which takes gigabytes on loopback beside a slow disk.
+    saved = owner.submit("/-/settings", daily="7TB", replicas="2")
     check("the page takes new settings", (saved.status, re.findall('class="problem">([^<]*)', saved.text)), (303, []))
     check(
         "settings from the page",
         (node.ask("allowance")["today"]["limit"], "replicas: 2" in (node.data / "node.yaml").read_text()),
-        (7 * 10**9, True),
+        (7 * 10**12, True),
     )
     owner.submit("/-/settings", daily="unlimited")
 
