@@ -96,11 +96,15 @@ import Testing
             let memory = try #require(
                 mmap(nil, 4 * Self.part, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0))
             defer { munmap(memory, 4 * Self.part) }
-            memory.storeBytes(of: 3, as: UInt8.self)
-            let file = try await StableFile.open(source(path))
-            let bytes = try read(file) { memory.storeBytes(of: 4, as: UInt8.self) }
-            #expect(FileVersion(descriptor: file.descriptor) == file.version)
-            #expect(bytes == nil)
+            // If the kernel has meanwhile written the page to the disk, the next write does change the time.
+            var hasKeptTime = false
+            for _ in 0..<20 where !hasKeptTime {
+                memory.storeBytes(of: 3, as: UInt8.self)
+                let file = try await StableFile.open(source(path))
+                #expect(try read(file) { memory.storeBytes(of: 4, as: UInt8.self) } == nil)
+                hasKeptTime = FileVersion(descriptor: file.descriptor) == file.version
+            }
+            #expect(hasKeptTime)
             // A file that is open for writing but does not change is posted all the same.
             #expect(try await read(StableFile.open(source(path)))?.first == 4)
         }
