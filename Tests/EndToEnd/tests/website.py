@@ -219,7 +219,7 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
         [download(one).status for one in (f"{node.url}/carl/", link)],
         [404, 200],
     )
-    # The kill has cost the node its last lease, which takes gigabytes on loopback beside a slow disk.
+    # The page refuses a limit below today's count. That includes the lease lost in the kill, which grows with the disk's delay.
     saved = owner.submit("/-/settings", daily="7TB", replicas="2")
     check("the page takes new settings", (saved.status, re.findall('class="problem">([^<]*)', saved.text)), (303, []))
     check(
