@@ -94,6 +94,15 @@ public struct AllowanceLimits: Hashable, Sendable {
         ofDay?.room(for: kind, beside: usedToday(of: used) ?? used)
     }
 
+    /// Whose connections can still be paid for, if only to refuse them.
+    func callers(beside used: ClassTotals) -> Callers {
+        let canAnswer =
+            whole.canAnswer(beside: used) && ofDay?.canAnswer(beside: usedToday(of: used) ?? used) != false
+            && roomInBill(for: .answers, beside: used) >= ClassBudgets.fewestAnswers
+        return canAnswer
+            ? .everybody : fits(ClassBudgets.fewestAnswers, for: .overlay, beside: used) ? .members : .nobody
+    }
+
     /// The smallest share with which this node could answer clients again, for example with a redirect to another copy.
     /// Nil if the node can answer clients now.
     /// - Parameter used: the bytes used in the period.

@@ -13,6 +13,8 @@ struct MessageCounts: Sendable {
     var asReplication = ByteCount.zero
     /// The bytes of datagrams and messages that `admitAsAnswer` has admitted in this period and this run.
     var asAnswers = ByteCount.zero
+    /// The bytes of the questions that `admitLookUp` has admitted in this period and this run.
+    var lookUps = ByteCount.zero
 }
 
 /// Which messages between nodes are sent while their allowance is scarce, and which class pays for them.
@@ -32,13 +34,37 @@ extension AllowanceMeter {
     /// requests and responses, so that a node can still say what it holds when it has no bytes left for other requests.
     public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
 
-    /// Whether the overlay's class has bytes left for announcements that only withdraw files. They have the highest
-    /// limit.
-    public var canWithdraw: Bool { hasForQuestions(eighths: 6) }
+    /// The class that pays for a withdrawal, or for the proof of a URL, when other requests are no longer sent. Datagrams need the rest
+    /// of the overlay's class, so that is the last resort. A withdrawal may take half of what is kept for them, and a proof less.
+    public mutating func trafficClass(ofUrgentRequest size: ByteCount, isWithdrawal: Bool) -> TrafficClass? {
+        let used = spent + reserved
+        if limits.fits(size + Self.connectionCost, for: .answers, beside: used),
+            used.answers < limits.guaranteed(.answers) || admitAsAnswer(size, isWithdrawal: isWithdrawal)
+        {
+            return .answers
+        }
+        return hasForQuestions(eighths: 6, sparingPulses: isWithdrawal ? 0.5 : 0.75)
+            && limits.fits(size, for: .overlay, beside: used) ? .overlay : nil
+    }
 
-    /// Whether an urgent request that the overlay's class cannot pay for may be paid like a redirect. Anybody can cause
-    /// look-ups, so such requests never take more than the guarantee for answers.
-    public var canAskAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
+    /// About what a new connection costs, with its handshake.
+    private static let connectionCost = ByteCount.kibibytes(4)
+
+    /// Whether any class would pay for telling a few members of a withdrawal.
+    public var canPayForWithdrawal: Bool {
+        var meter = self
+        return meter.trafficClass(ofUrgentRequest: ClassBudgets.fewestAnswers, isWithdrawal: true) != nil
+    }
+
+    /// Whether a question for a file's holders is paid like a redirect. Anybody can cause these, so they must not take what keeps the
+    /// node in its network. The catalogue gives readers less than this limit, which leaves some for the node's own questions.
+    public mutating func admitLookUp(_ size: ByteCount) -> Bool {
+        guard messages.lookUps + size <= limits.guaranteed(.answers),
+            limits.fits(size, for: .answers, beside: spent + reserved)
+        else { return false }
+        messages.lookUps += size
+        return true
+    }
 
     /// Whether a message that the overlay's class cannot pay for is paid like a redirect, however many redirects there
     /// were. That is for messages without which the node would count as dead, or could not withdraw a file. They take
@@ -65,13 +91,18 @@ extension AllowanceMeter {
     /// More than the packets of any message cost beyond its bytes.
     private static let messageMargin = ByteCount.kibibytes(256)
 
-    private func hasForQuestions(eighths: Int64) -> Bool {
+    /// - Parameter spared: the part that has to remain of what pulses need until the period ends.
+    private func hasForQuestions(eighths: Int64, sparingPulses spared: Double = 1) -> Bool {
         let used = spent[.overlay] + reserved[.overlay]
         let whole = limits.guaranteed(.overlay)
         let questions = used - messages.datagrams
         // Datagrams may have taken more than their half. The more important a request is, the less it has to leave.
-        let forPulses = ByteCount(clamping: Double(whole.bytes) * (partOfPeriodLeft / 3 + Double(6 - eighths) / 32))
-        guard used + forPulses < whole, questions < ByteCount((whole - messages.beforeRun).bytes / 8 * eighths) else {
+        let forPulses = ByteCount(
+            clamping: Double(whole.bytes) * (spared * partOfPeriodLeft / 3 + Double(6 - eighths) / 32))
+        // A crash or a lower limit may have taken a part of the guarantee. Withdrawals get the rest of it.
+        let lost = spared < 1 ? .zero : max(.zero, whole - used - (limits.share - spent.sum))
+        guard used + lost + forPulses < whole, questions < ByteCount((whole - messages.beforeRun).bytes / 8 * eighths)
+        else {
             return false
         }
         guard let day = limits.ofDay?.guarantees.overlay else { return true }

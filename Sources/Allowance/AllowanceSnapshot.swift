@@ -1,5 +1,8 @@
 public import Primitives
 
+/// Who gets a connection from another machine.
+public enum Callers: Sendable { case everybody, members, nobody }
+
 /// The state of the allowance in memory at one moment.
 public struct AllowanceSnapshot: Hashable, Sendable {
     public let limits: AllowanceLimits
@@ -53,6 +56,8 @@ public struct AllowanceSnapshot: Hashable, Sendable {
         let half = limits.guaranteed(.answers) / 2
         return max(.zero, min(half - spent.answers - reserved.answers, remaining(for: .answers) - half))
     }
+
+    public var callers: Callers { limits.callers(beside: spent + reserved) }
 
     /// The bytes that a class may still reserve and spend without another lease.
     public func covered(for kind: TrafficClass) -> ByteCount {

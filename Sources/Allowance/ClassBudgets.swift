@@ -30,13 +30,14 @@ struct ClassBudgets: Hashable, Sendable {
     /// How much a class may still send. All classes together stay within the total. Each class stays within its
     /// `ceiling`, the most that it may send if the others send nothing. A class that exceeds its own guarantee cannot
     /// use the guarantees of other classes, except that answers may use that of replication. Within its guarantee, a
-    /// class may send as long as any of the total is left. So a node that has spent everything else can still tell
-    /// clients that its allowance is exhausted.
+    /// class may send as long as any of the total is left, apart from `lastOfOverlay`. So a node that has spent everything
+    /// else can still tell clients that its allowance is exhausted.
     /// - Parameter isNew: whether the bytes are for a response that has not begun. New responses to readers may not use
     ///   the bytes kept for future copies (`aheadPercent`). Those bytes are kept even if many copies were already made,
     ///   so that files posted later can still be copied to other nodes and served from there.
     func room(for kind: TrafficClass, beside used: ClassTotals, isNew: Bool = true) -> ByteCount {
-        let unused = total - used.sum
+        let spared = kind == .overlay ? .zero : min(Self.lastOfOverlay, max(.zero, guarantees.overlay - used.overlay))
+        let unused = total - used.sum - spared
         var guarantees = guarantees
         // Answers beyond their guarantee first take what replication has not used.
         guarantees.replication -= min(guarantees.replication, max(.zero, used.answers - guarantees.answers))
@@ -69,13 +70,23 @@ struct ClassBudgets: Hashable, Sendable {
     /// The part of their guarantees that is kept for future copies and answers, however many were sent.
     private static let aheadPercent: Int64 = 50
 
+    /// If a crash or a lower limit has left less than the guarantees, the overlay gets this much first, for withdrawals.
+    private static let lastOfOverlay = ByteCount.kibibytes(256)
+
     /// If fewer bytes than this are left for answers, readers get no response at all, not even a redirect.
-    private static let fewestAnswers = Ledger.finalLease
+    static let fewestAnswers = Ledger.finalLease
+
+    /// Whether readers can still get a response. Connections that are reset are counted beyond all limits, so they have to stop before they
+    /// reach what the overlay has left.
+    func canAnswer(beside used: ClassTotals) -> Bool {
+        let free = total - used.sum - max(.zero, guarantees.overlay - used.overlay)
+        return min(free, room(for: .answers, beside: used)) >= Self.fewestAnswers
+    }
 
     /// The smallest total with which the node can keep all guarantees and still answer requests, after the classes have
     /// spent `used`. Nil while the current total is enough.
     func leastToAnswer(beside used: ClassTotals) -> ByteCount? {
-        guard room(for: .answers, beside: used) < Self.fewestAnswers else { return nil }
+        guard !canAnswer(beside: used) else { return nil }
         // The guarantees grow more slowly than the total. So if a total is enough, every larger total is enough too,
         // and a binary search finds the smallest one.
         var (tooLittle, enough) = (ByteCount.zero, AllowanceLimits.largestShare)

@@ -34,11 +34,12 @@ void clinux_begin_writeback(int descriptor, int64_t offset, int64_t length) {
 #endif
 }
 
-void clinux_reserve_ahead(int descriptor, int64_t length) {
+int clinux_reserve_ahead(int descriptor, int64_t length) {
 #ifdef __linux__
-    (void)fallocate(descriptor, FALLOC_FL_KEEP_SIZE, 0, length);
+    return fallocate(descriptor, FALLOC_FL_KEEP_SIZE, 0, length) == 0 ? 0 : errno;
 #else
     (void)descriptor, (void)length;
+    return EOPNOTSUPP;
 #endif
 }
 

@@ -5,8 +5,8 @@ public import Primitives
 public struct WantedPosting: Equatable, Sendable {
     public let name: String
     public let mediaType: String
-    public let audience: PermittedHolders
-    public let replicas: Int
+    public private(set) var audience: PermittedHolders
+    public private(set) var replicas: Int
     public let expires: WallTime?
 
     /// Nil if no claim is live, so that the file has to be withdrawn.
@@ -27,6 +27,11 @@ public struct WantedPosting: Equatable, Sendable {
             min(terms.copies ?? usualCopies, terms.list?.count { $0 != publisher } ?? .max)
         }
         replicas = min(wanted.max() ?? 0, Int(UInt8.max))
+    }
+
+    /// Tells no member of a file that all may know; see `Posting.staysAtPublisher`.
+    public mutating func stay(at publisher: NodeID) {
+        if audience == .network { (audience, replicas) = (.named([publisher]), 0) }
     }
 
     public func isMet(by posting: Posting) -> Bool {

@@ -128,6 +128,7 @@ public final class Library: Sendable {
         guard (try? await gate.pass()) != nil else { return }
         await background.attempt("keep private files within their network") { try await confinePrivateFiles() }
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
+        await resumeLastingFiles()
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("record denied files") { try await saveDeniedContents() }
         await background.attempt("let documents expire with their episodes") {
@@ -145,6 +146,8 @@ public final class Library: Sendable {
             }
         }
         await background.attempt("read the durations of episodes") { try await examineRemaining() }
+        // If a reader of the database is in the way, the next turn tries again.
+        try? await database.perform { try $0.shrink() }
     }
 
     /// Withdraws the files whose claims have ended while the gate was closed. If that fails, `maintain` tries again.

@@ -27,6 +27,9 @@ extension AdminAPI {
     public static let warningField = "Potluck-Warning"
     public static let overruledWarning =
         "The records of another copy of this node are in service, so this change may not last or reach readers; see `\(program) status`."
+    public static let withheldWarning =
+        "This node has nothing left for messages to its members. Until its limits are renewed or raised, they go on serving what you "
+        + "withdraw or make private, and your new files get no copies."
 
     /// A path without an entry is refused.
     public static let effects: [String: Effect] = [

@@ -23,8 +23,9 @@ struct Lending: Sendable {
     var saved: (demand: OwnDemand, debts: Debts, at: Instant)?
     /// When a reader of each file of this node was last turned away.
     var refusals: [FileID: Instant] = [:]
-    /// When a file of each other publisher last had a reader here, within a month.
-    var readAt: [NodeID: Instant] = [:]
+    /// When each other publisher was last known to need members, within a month: a reader of its files came here, or its status
+    /// showed that it has kept nothing.
+    var neededAt: [NodeID: Instant] = [:]
 
     /// See `WithheldAllowance.forVouching`. A checksum costs about two redirects, so this lasts about as long as the part for answers.
     static let vouchingPercent: Int64 = 5
@@ -54,13 +55,11 @@ extension OverlayNode {
     public func refusedFiles(failing: Set<FileID> = []) -> [(name: String, delay: CopyDelay?)] {
         failing.union(lending.refusals.keys).compactMap { file in
             guard let route = catalogue.route(of: file) else { return nil }
-            // The allowance pays for packet headers too.
-            let cost = route.posting.length + route.posting.length / 16
             let forOtherFiles =
                 ReaderGroup.file.leaves(of: min(ledger.limits.ceiling(.serving), ledger.limits.most))
                 + lending.withheld.forVouching
             let isWithoutHelp = failing.contains(file) || candidates(of: route).isEmpty
-            return remaining - forOtherFiles < cost && isWithoutHelp
+            return remaining - forOtherFiles < route.posting.length.withPackets && isWithoutHelp
                 ? (route.posting.name, catalogue.delay(ofCopying: file)) : nil
         }.sorted { $0.name < $1.name }
     }
@@ -74,13 +73,17 @@ extension OverlayNode {
         let wall = lending.wall ?? state.period.starts
         lending.forOwnFiles = lending.demand.kept(
             limits, state, hasPosted: catalogue.hasPosted, members: membership.memberCount, at: wall)
-        lending.withheld.kept = lending.forOwnFiles + limits.roomForOthers(beside: state.leased)
+        lending.withheld.kept =
+            lending.forOwnFiles
+            + (limits.bill.lendsAgainAt == nil ? limits.roomForOthers(beside: state.leased) : limits.share)
         let needed = lending.demand.kept(
             limits, state, hasPosted: catalogue.hasPosted, members: membership.memberCount, isLeast: true, at: wall)
         let spare = max(.zero, min(kept, remaining) - (kept - lending.forOwnFiles + needed))
         let division = lending.debts.divide(
             lendable, spare: spare, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
-            partOfPeriodLeft: state.period.partLeft(at: wall), hasReaders: { lending.readAt[$0] != nil })
+            partOfPeriodLeft: state.period.partLeft(at: wall),
+            // What is kept for surprises repays a lender that turns out to have readers. With `keep`, there is no such reserve.
+            hasReaders: { lending.neededAt[$0] != nil || limits.keep != nil })
         lending.withheld.forVouching = limits.most.percent(Lending.vouchingPercent)
         lending.withheld.lastsForOwnReaders =
             catalogue.hasPosted && lending.demand.isCovered(by: remaining, in: state.period, at: wall)
@@ -109,7 +112,8 @@ extension OverlayNode {
     /// What this node can spend on copies of its own files.
     var copyMeans: CopyMeans {
         let (limits, used, period) = (ledger.limits, ledger.state.leased, ledger.state.period)
-        let partLeft = period.partLeft(at: lending.wall ?? period.starts)
+        // A new publisher cannot tell yet what its readers will leave.
+        let partLeft = lending.demand.isOnFirstDay ? 1 : period.partLeft(at: lending.wall ?? period.starts)
         let expiring = Double(limits.ceiling(.serving).bytes) * min(1, partLeft / Lending.lastDays)
         return CopyMeans(
             room: roomForCopies, spent: used.replication, share: limits.share,
@@ -134,7 +138,7 @@ extension OverlayNode {
             if posting.publisher != catalogue.own {
                 let branch = branch(of: posting.publisher)
                 // Audits look like readers, but take only one block.
-                if part.size == .zero || part.size >= Router.smallResponse { lending.readAt[posting.publisher] = now }
+                if part.size == .zero || part.size >= Router.smallResponse { lending.neededAt[posting.publisher] = now }
                 if part.size > .zero {
                     lending.debts.borrowers.lend(part.size, ofFileWith: posting.length, to: branch)
                 } else if lending.withheld.heldBack[branch] != nil {
@@ -168,7 +172,7 @@ extension OverlayNode {
             lending.agedAt = now
             lending.debts.borrowers.age(by: now - agedAt)
             reviewLenders()
-            lending.readAt = lending.readAt.filter { now - $0.value < .month }
+            lending.neededAt = lending.neededAt.filter { now - $0.value < .month }
             lending.refusals = lending.refusals.filter { now - $0.value < Lending.refusalMemory }
             if catalogue.hasPosted { lending.demand.age(by: now - agedAt, ledger.limits, in: ledger.state.period) }
             if lending.demand.inPeriod + lending.demand.inLastPeriod > .zero {
@@ -197,6 +201,7 @@ extension OverlayNode {
         guard catalogue.hasCopies(for: member.id), member.isPresent, !member.hasStopped,
             let status = member.status?.value
         else { return }
+        if status.remaining.byteCount == .zero { lending.neededAt[member.id] = lending.agedAt }
         lending.debts.lenders.note(
             member.id, of: branch(of: member.id), share: member.card.value.monthlyShare,
             offering: LendingSignal.lent(status.remaining.byteCount))

@@ -131,6 +131,11 @@ extension OverlayNode {
     /// When the member's URL stopped answering; nil if it answers or was not asked.
     public func urlSilence(of id: NodeID) -> UnansweredURL? { proofs.silence(of: id) }
 
+    /// Whether the member has declined this node's last request, for lack of allowance or of time.
+    public func declinesRequests(_ id: NodeID) -> Bool {
+        proofs.entries[id]?.isBusy == true || catalogue.isExhausted(id)
+    }
+
     /// Whether the member is known to run a version of Potluck that is too old for this network.
     public func isOutdated(_ id: NodeID) -> Bool { proofs.isOutdated(id) }
 

@@ -134,9 +134,9 @@ public struct OverlayNode: Sendable {
         case .day(let day, let usage):
             ledger.handle(.day(day, usage), at: now, into: &ledgerActions)
         case .limitsChanged(let limits):
-            let before = ledger.limits.bill.lendingCap
+            let before = (ledger.limits.bill.lendingCap, ledger.limits.bill.lendsAgainAt)
             ledger.handle(.limits(limits), at: now, into: &ledgerActions)
-            if limits.bill.lendingCap != before { reportCapacity(at: now) }
+            if (limits.bill.lendingCap, limits.bill.lendsAgainAt) != before { reportCapacity(at: now) }
         case .leaseLow(let usage):
             ledger.handle(.usage(usage), at: now, into: &ledgerActions)
         case .remaining(let remaining):
@@ -265,7 +265,8 @@ public struct OverlayNode: Sendable {
         let receivable = ledger.limits.longestCopy(lendable: lendable, beside: ledger.state.leased)
         catalogue.handle(
             .capacity(
-                replication: lendable, freeDisk: freeDisk, kept: kept, forCopies: copyMeans, receivable: receivable),
+                replication: lendable, freeDisk: freeDisk, kept: kept, forCopies: copyMeans, receivable: receivable,
+                monthlyShare: membership.own.card.value.monthlyShare),
             at: now,
             into: &catalogueActions)
         let farewell = MembershipProtocol.Event.measured(

@@ -44,6 +44,9 @@ public enum PeerRequest: Hashable, Sendable {
         }
     }
 
+    /// Whether the request asks for a file's holders, as any reader can make a node do.
+    public var isLookUp: Bool { if case .catalogue(.lookUp) = self { true } else { false } }
+
     /// See `CatalogueRequest.offeredFiles`.
     public var offeredFiles: [FileID] {
         switch self {
@@ -76,14 +79,13 @@ extension AllowanceMeter {
     /// The class that pays for sending a request; nil if the node cannot afford it.
     public mutating func trafficClass(of request: PeerRequest, size: ByteCount) -> TrafficClass? {
         if request.isAboutCopies, admitAsReplication(size) { return .replication }
+        if request.isLookUp, admitLookUp(size) { return .answers }
         if request.isAnnouncement ? canAnnounce : canSendRequests { return .overlay }
         switch request {
         case .catalogue(.announce(_, let postings, let withdrawals)) where postings.isEmpty && !withdrawals.isEmpty:
-            // Datagrams need the rest of the overlay's class, so that is the last resort.
-            return canAskAsAnswer || admitAsAnswer(size, isWithdrawal: true) ? .answers : canWithdraw ? .overlay : nil
+            return trafficClass(ofUrgentRequest: size, isWithdrawal: true)
         // Redirects and withdrawals wait for the proof of a URL.
-        case .prove: return canAskAsAnswer || admitAsAnswer(size) ? .answers : nil
-        case .catalogue(.lookUp): return canAskAsAnswer ? .answers : nil
+        case .prove: return trafficClass(ofUrgentRequest: size, isWithdrawal: false)
         default: return nil
         }
     }

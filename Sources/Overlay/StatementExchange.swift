@@ -19,8 +19,9 @@ struct StatementExchange: Sendable {
     static let fullShare = ByteCount.gigabytes(2)
     /// The longest usual time between two comparisons.
     static let longestInterval = interval * 8
-    /// The number of random members from which the partner of a comparison is chosen.
-    static let sampleSize = 16
+    /// The number of random members from which the partner of a comparison is chosen. Once a node has found some
+    /// partners and all is well, it looks further for one of these, since a new one costs as much as half an hour of pulses.
+    static let sampleSizes = (searching: 16, settled: 256)
 
     /// The origin of the statements in the event being handled.
     enum Origin: Equatable, Sendable {
@@ -87,7 +88,8 @@ struct StatementExchange: Sendable {
     /// costs more than the comparison itself.
     mutating func choose(from members: some RandomAccessCollection<Member>, isProven: (NodeID) -> Bool) -> NodeID? {
         var (other, small): (NodeID?, NodeID?)
-        for _ in 0..<Self.sampleSize {
+        let isSettled = agreements == Self.firstAgreements && attempts <= 1
+        for _ in 0..<(isSettled ? Self.sampleSizes.settled : Self.sampleSizes.searching) {
             guard let member = members.randomElement(using: &generator) else { return nil }
             guard member.isRunning else { continue }
             guard Int64.random(in: 0..<Self.fullShare.bytes, using: &generator) < member.card.value.monthlyShare.bytes

@@ -55,6 +55,11 @@ public struct ByteCount: Hashable, Comparable, Sendable {
     public func percent(_ percent: Int64) -> ByteCount {
         ByteCount(bytes / 100 * percent + bytes % 100 * percent / 100)
     }
+
+    /// What sending this many bytes will probably take of an allowance: with packet headers, and with what is reserved for
+    /// sending the first mebibyte again.
+    @inlinable
+    public var withPackets: ByteCount { ByteCount(bytes + bytes / 16 + Swift.min(bytes, 1 << 20) / 8) }
 }
 
 extension ByteCount: CustomStringConvertible {

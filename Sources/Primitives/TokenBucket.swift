@@ -18,10 +18,13 @@ public struct TokenRate: Equatable, Sendable {
 }
 
 /// A token bucket. It stores only the time at which it will be full.
-public struct TokenBucket: Equatable, Sendable {
+public struct TokenBucket: Equatable, Weighted {
     private var fullAt = Instant.zero
 
     public init() {}
+
+    /// The emptier of two buckets with one rate is the heavier.
+    public var weight: Int64 { fullAt.nanoseconds }
 
     /// Spends `count` tokens and returns true. If fewer are left, spends none and returns false.
     public mutating func spend(_ rate: TokenRate, count: Int = 1, at now: Instant) -> Bool {

@@ -27,38 +27,29 @@ struct CopyQuotas: Sendable {
     /// forgotten.
     static let limit = 16_384
 
-    private var buckets: [Key: TokenBucket] = [:]
+    private var buckets = HeaviestEntries<Key, TokenBucket>(limit: limit)
 
-    var count: Int { buckets.count }
+    var count: Int { buckets.values.count }
 
     /// Returns nil if the branch has already received too much of the file.
     mutating func take(
         _ size: ByteCount, of file: FileID, length: ByteCount, for branch: NodeID?, at now: Instant
     ) -> CopyGrant? {
-        if buckets.count >= Self.limit { forgetLeastUsed(at: now) }
         let key = Key(file: file, branch: branch)
-        guard buckets[key, default: TokenBucket()].spend(Self.rate, count: Self.tokens(size, of: length), at: now)
-        else { return nil }
-        return CopyGrant(key: key, size: size, length: length)
+        let fits = buckets.change(key, new: TokenBucket()) {
+            $0.spend(Self.rate, count: Self.tokens(size, of: length), at: now)
+        }
+        return fits ? CopyGrant(key: key, size: size, length: length) : nil
     }
 
     /// Gives back the part of the grant that was not sent.
     mutating func settle(_ grant: CopyGrant, sent: ByteCount) {
         let unused = Self.tokens(grant.size, of: grant.length) - Self.tokens(sent, of: grant.length)
-        if unused > 0 { buckets[grant.key]?.giveBack(Self.rate, count: unused) }
+        if unused > 0 { buckets.change(grant.key, new: TokenBucket()) { $0.giveBack(Self.rate, count: unused) } }
     }
 
     private static func tokens(_ size: ByteCount, of length: ByteCount) -> Int {
         guard length > .zero else { return 0 }
         return Int((min(max(size, .zero), length).bytes * Int64(tokensPerCopy) + length.bytes - 1) / length.bytes)
-    }
-
-    private mutating func forgetLeastUsed(at now: Instant) {
-        let byUse = buckets.map { (left: $1.left(of: Self.rate, at: now), key: $0) }.sorted { one, other in
-            (one.left, one.key.file, one.key.branch?.bytes ?? .zero) < (
-                other.left, other.key.file, other.key.branch?.bytes ?? .zero
-            )
-        }
-        for (_, key) in byUse.dropFirst(Self.limit / 2) { buckets[key] = nil }
     }
 }

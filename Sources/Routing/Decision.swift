@@ -73,6 +73,8 @@ public struct Candidate: Equatable, Sendable {
     public let reach: Reach
     /// Whether it is spared because its allowance runs low.
     public let isLow: Bool
+    /// The preference that has put it back, if any.
+    public let lacks: Preference?
 
     /// The round trip to the client, predicted from network coordinates or from the distance; nil if the client's place
     /// is unknown.

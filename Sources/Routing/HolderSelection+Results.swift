@@ -31,7 +31,7 @@ extension HolderSelection {
             Candidate(
                 node: node(of: option), kilometres: option.kilometres,
                 roundTripMilliseconds: option.roundTripMilliseconds, spent: option.spent, seconds: option.seconds,
-                reach: option.reach, isLow: option.scarcity.isLow(beside: options[0].scarcity))
+                reach: option.reach, isLow: option.scarcity.isLow(beside: options[0].scarcity), lacks: option.lacks)
         }
         var decision = Decision(choice: choice, candidates: candidates, exclusions: exclusions)
         decision.equals = equals

@@ -26,6 +26,7 @@ struct HolderSelection {
         var time: DownloadEstimate.Time
         /// The allowance that the holder can be expected to have left now.
         let remaining: ByteCount
+        var lacks: Preference?
 
         var seconds: Double { time.now }
         /// The lowest wins. Among those that are about equal, the lowest `distance` does.
@@ -55,6 +56,7 @@ struct HolderSelection {
     private(set) var equals = 1
     private(set) var wayBack: WayBack?
     var (canServeHere, isLastResort, callsWitness) = (false, false, false)
+    var offersWayBack = false
 
     /// The round trip in milliseconds that is assumed for a node without a known place. It corresponds to about a
     /// quarter of the Earth's circumference.
@@ -68,7 +70,7 @@ struct HolderSelection {
     /// The readers who have failed at a doubtful holder need the end of a sure one's share: one of so many parts.
     private static let reserveParts: Int64 = 8
     /// A sure holder is full if a download takes twice as long as on its idle line, and this many seconds more.
-    private static let tolerableWait = 2.0
+    private static let tolerableWait = 5.0
 
     init(
         _ query: RoutingQuery, for file: RoutingFile, from estimatedCoordinate: NetworkCoordinate?, own: NodeID,
@@ -203,20 +205,24 @@ struct HolderSelection {
     }
 
     /// Chooses only among the preferred candidates, if there are any.
-    mutating func prefer(_ isPreferred: (borrowing RoutingNode) -> Bool) {
-        keep { [nodes] in isPreferred(nodes.span[$0.position].node) }
+    mutating func prefer(_ preference: Preference, _ isPreferred: (borrowing RoutingNode) -> Bool) {
+        keep(preference) { [nodes] in isPreferred(nodes.span[$0.position].node) }
     }
 
-    private mutating func keep(_ isPreferred: (Option) -> Bool) {
+    private mutating func keep(_ preference: Preference, _ isPreferred: (Option) -> Bool) {
         guard first(where: { !isPreferred($0) }) != nil, first(where: isPreferred) != nil else { return }
         rank()
-        for index in 0..<exchange(&count, with: 0) where isPreferred(options[index]) {
+        for index in 0..<exchange(&count, with: 0) {
+            guard isPreferred(options[index]) else {
+                options[index].lacks = preference
+                continue
+            }
             move(index, to: count)
             count += 1
         }
     }
 
-    mutating func avoidUnlikelyHolders() { keep { $0.reach != .unlikely } }
+    mutating func avoidUnlikelyHolders() { keep(.likely) { $0.reach != .unlikely } }
 
     /// Doubtful holders get readers only if the sure ones are full, or their allowance is about to end.
     /// - Parameter ownLasts: whether this node has kept enough for the file's readers, however much it has lent.
@@ -229,12 +235,12 @@ struct HolderSelection {
         }
         if let most = sure.map(remaining).max(), !(hasCandidate(own) && (isRedirected || isSmall)) {
             if lasting.isEmpty {
-                keep { remaining($0) > most }
+                keep(.lasting) { remaining($0) > most }
             } else if lasting.allSatisfy({ $0.time.now > 2 * $0.time.idle + Self.tolerableWait }) {
                 return
             }
         }
-        keep { $0.reach == .sure }
+        keep(.sure) { $0.reach == .sure }
     }
 
     /// A mirror in reserve comes after all other holders, but before the last quarter of this node's share.
@@ -246,11 +252,11 @@ struct HolderSelection {
             holder.isOwn && ownRemaining - size < nodes[holder.position].node.share / 4
         }
         if first(where: { mirror($0)?.isReserve != true && !isLow($0) }) != nil {
-            keep { mirror($0)?.isReserve != true }
+            keep(.notInReserve) { mirror($0)?.isReserve != true }
         }
         guard !hasCandidate(own) || !isRedirected && !isSmall else { return }
         let best = options[..<count].filter { !isLow($0) }.map(\.seconds).min() ?? .infinity
-        keep { [nodes] in
+        keep(.mirror) { [nodes] in
             // Nothing says when a line is full whose limit is unknown.
             let seconds = nodes[$0.position].node.line.speed.isMeasured ? $0.seconds : $0.time.idle
             return mirror($0) != nil && seconds <= DownloadEstimate.about(best) + Self.mirrorDelay
@@ -264,7 +270,7 @@ struct HolderSelection {
     mutating func choose(drawing generator: inout SeededGenerator) {
         guard !isEmpty else { return }
         let (fast, here) = (rank(), first { $0.isOwn })
-        if let here, !isRedirected, !callsWitness, size >= Router.largeResponse {
+        if let here, offersWayBack {
             wayBack = WayBack(node: own.short, milliseconds: UInt32(min(options[here].score, 1e6) * 1000))
         }
         if let here, isRedirected || isSmall {

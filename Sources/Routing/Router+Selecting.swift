@@ -23,16 +23,21 @@ extension Router {
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
         selection.compareEstimates()
         let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
-        if callsWitness { selection.prefer { $0.id == own } }
-        if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
-        if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
+        if callsWitness { selection.prefer(.witness) { $0.id == own } }
+        if !query.avoided.isEmpty { selection.prefer(.untried) { !query.avoided.contains($0.id.short) } }
+        if query.hasWaited { selection.prefer(.answering) { $0.isTrusted(at: now) } }
         selection.avoidUnlikelyHolders()
-        if let node = query.staysAt { selection.prefer { $0.id.short == node } }
+        if let node = query.staysAt { selection.prefer(.staying) { $0.id.short == node } }
         if !isLastResort {
             let ownRemaining = query.ownRemaining - withheld(from: file)
             selection.preferSureHolders(
                 ownRemaining: ownRemaining, ownLasts: file.publisher == own && withheld.lastsForOwnReaders)
             if !query.mirrors.isEmpty { selection.preferMirrors(ownRemaining: ownRemaining) }
+            if query.tried.isEmpty, selection.size >= Self.largeResponse, canServeHere, !callsWitness {
+                let offered = wayBackOffers.open(at: now)
+                selection.offersWayBack = ownRemaining >= (offered + selection.size * WayBackOffers.margin).withPackets
+                if !selection.offersWayBack, offered > .zero { selection.prefer(.unpromised) { $0.id != own } }
+            }
         }
         (selection.canServeHere, selection.isLastResort, selection.callsWitness) = (
             canServeHere, isLastResort, callsWitness
@@ -54,7 +59,7 @@ extension Router {
             selection.forgetExclusion(of: holder.id)
             selection.admit(at: position, remaining: entry.node.remaining)
         }
-        selection.prefer { $0.id == holder.id }
+        selection.prefer(.sender) { $0.id == holder.id }
     }
 
     /// Most links lead to the publisher, and one whose status shows anything can probably afford a small response.
@@ -79,13 +84,12 @@ extension Router {
             case nil:
                 selection.forgetExclusion(of: holder.id)
                 selection.admit(at: position, remaining: entry.node.remaining)
-            case .unproven?:
+            case let reason? where [.unproven, .passedOver].contains(reason.shortage):
                 selection.forgetExclusion(of: holder.id)
-                selection.exclude(holder.id, .unproven)
+                selection.exclude(holder.id, reason)
             case .some: break
             }
         }
-        selection.prefer { $0.id == file.publisher }
         return !selection.isEmpty
     }
 
@@ -137,9 +141,7 @@ extension Router {
         if !entry.node.isAlive { return entry.node.isSuspected ? .suspected : .dead }
         if entry.node.isOutdated { return .outdated }
         if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
-        if query.tried.contains(holder.id.short) || query.sender == .init(holder.id.short, canServe: false) {
-            return .alreadyTried
-        }
+        if query.hasTried(holder.id) { return .alreadyTried }
         if !holder.isComplete { return .incomplete }
         if remaining < size { return .cannotAfford(remaining: remaining) }
         if !entry.entrances.contains(where: query.accepts) { return query.isSecure ? .withoutHTTPS : .onlyHTTPS }

@@ -17,6 +17,7 @@ public struct Router: Sendable {
     private var absences: [FileID: GoneReason] = [:]
     private(set) var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
+    private(set) var wayBackOffers = WayBackOffers()
     private var recent = RepeatedRequestFilter()
     private var retryAfter = RetryAfterEstimate()
     private(set) var invitations: InviteTree?
@@ -215,6 +216,7 @@ public struct Router: Sendable {
         if route.isCounted { note(.sent, with: holder.id.short) }
         guard request == .first else { return }
         nodes.change(at: holder.position) { $0.debit(size, at: now) }
+        if route.wayBack != nil { wayBackOffers.add(size, at: now) }
         // This node will not serve such a reader anyway, so it need keep nothing for it.
         if file.publisher == own, !route.isLastResort, !query.hasHadItsPart {
             noteBorrowed(size, of: file, from: holder.id)
@@ -248,12 +250,10 @@ public struct Router: Sendable {
     /// only because of the bytes that this router has subtracted for redirected clients, or because the client was
     /// redirected before.
     private func hasHolderWithAllowance(_ file: RoutingFile, for query: RoutingQuery) -> Bool {
-        let size = Self.size(of: query, in: file)
-        // The holder's allowance pays for packet headers too.
-        let cost = size + size / 16
+        let cost = Self.size(of: query, in: file).withPackets
         return (file.holders + outsideHolders(of: file, for: query)).contains { holder in
             guard let entry = nodes[holder.id], holder.id != own else { return false }
-            let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
+            let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.hasTried(holder.id)
             return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)
                 && entry.entrances.contains(where: query.accepts)
         }

@@ -67,6 +67,11 @@ public struct RoutingQuery: Equatable, Sendable {
         public init(_ node: ShortID?, canServe: Bool) { (self.node, self.canServe) = (node, canServe) }
     }
 
+    /// Whether the client comes from this node, which could not serve it.
+    func hasTried(_ node: NodeID) -> Bool {
+        tried.contains(node.short) || sender == Sender(node.short, canServe: false)
+    }
+
     /// The port of the link that the client has opened.
     public enum LinkPort: Sendable {
         case standard, other

@@ -62,7 +62,7 @@ final class ActiveAlerts: Sendable {
     }
 
     /// The alert that explains to the operator why the database takes no writes.
-    var databaseAlert: Alert? { current.first { $0.kind == .database } }
+    var databaseAlert: Alert? { current.first { [.database, .databaseLocked].contains($0.kind) } }
 }
 
 extension ActiveAlerts {
@@ -110,7 +110,8 @@ extension Alert.Kind {
         case .notMounted: self = .diskNotMounted
         case .full: self = .diskFull
         case .readOnly, .noPermission: self = .diskReadOnly
-        case .system, .databaseBusy: self = .diskFailing
+        case .system: self = .diskFailing
+        case .databaseBusy: self = .databaseLocked
         case .tooManyOpenFiles: self = .descriptors
         case .databaseDamaged, .databaseNewer, .ledgerBackupDamaged: self = .database
         case .notADirectory, .noSuchDirectory, .fileTooLarge, .inUse, .identityMissing, .identityExists,

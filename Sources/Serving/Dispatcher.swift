@@ -44,9 +44,10 @@ public struct Dispatcher: Sendable {
         guard obstacle.isScarcity, !request.query.isCrawler else { return verdict }
         if request.isDownload { request.demand = .refused }
         request.untilServed = router.untilServed(request.query, at: now)
-        // Members have their copies before a crowd comes, but a supporter may get its own only then.
+        // A supporter may get its copy only now, and so may the first member.
         guard let pause = request.untilServed, pause <= .seconds(3), request.isDownload, request.waitedForCopy == .zero,
-            request.file.publisher == router.own, !request.isPrivate, router.hasReachableSupporter
+            request.file.publisher == router.own,
+            !request.file.holders.contains(where: \.isComplete) || !request.isPrivate && router.hasReachableSupporter
         else { return verdict }
         return request.waitForCopy(pause) ?? verdict
     }

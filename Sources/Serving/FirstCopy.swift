@@ -8,7 +8,7 @@ public enum CopyProspect: Sendable { case none, possible, coming }
 /// A few readers of a large file can take all that its first copy needs, and then nobody else is served.
 public struct FirstCopy: Sendable {
     /// What a reader has to leave for the copy.
-    public let kept: ByteCount
+    private let kept: ByteCount
     private let cost: ByteCount
     private let prospect: CopyProspect
 
@@ -22,7 +22,7 @@ public struct FirstCopy: Sendable {
             file.permittedServers == .network, !file.vouchesForOthers, case let usage = usage(),
             file.length > usage.limits.most / 50
         else { return nil }
-        (cost, self.prospect) = (file.length.percent(112), prospect())
+        (cost, self.prospect) = (file.length.withPackets, prospect())
         // Up to a twentieth is kept for checksums.
         kept = cost + usage.limits.most / 20
         switch self.prospect {
@@ -32,6 +32,10 @@ public struct FirstCopy: Sendable {
             if waited >= ReaderRequest.longestWaitForCopy || waited == .zero && usage.remaining < cost { return nil }
         }
     }
+
+    /// What a reader has to leave in all.
+    /// - Parameter withheld: see `Router.withheld(from:)`.
+    public func withheld(beside withheld: ByteCount) -> ByteCount { max(kept, cost + withheld) }
 
     /// The value of `ReaderRequest.firstCopy`.
     public func prospect(with remaining: ByteCount) -> CopyProspect { remaining < kept + cost ? prospect : .none }

@@ -72,7 +72,7 @@ public struct Refusal: Equatable, Sendable {
         "The file's publisher has nothing left for crawlers.")
 
     /// Formats a pause for people, rounded up: `"13 hours"`.
-    private static func text(_ pause: Duration) -> String {
+    fileprivate static func text(_ pause: Duration) -> String {
         let seconds = pause.wholeMilliseconds / 1000
         if seconds == 1 { return "1 second" }
         let units: [(name: String, length: Int64)] = [("days", 86_400), ("hours", 3600), ("minutes", 60)]
@@ -162,7 +162,12 @@ extension Dispatcher {
                 "\(reason), and no mirror can send it to you now")
         }
         let untilRenewed = untilEnd(of: obstacle, facts)
-        return Refusal(obstacle, until: min(untilRenewed, router.untilLent(request.query) ?? untilRenewed), reason)
+        guard let untilLent = router.untilLent(request.query), untilLent < untilRenewed else {
+            return Refusal(obstacle, until: untilRenewed, reason)
+        }
+        // A status does not say whether its node keeps allowance for now, or by its owner's choice.
+        let lack = obstacle.lack == nil ? "No node that has this file can spare allowance for it now" : reason
+        return Refusal(obstacle, soon: untilLent, "\(lack); that may change in \(Refusal.text(untilLent)).")
     }
 
     private func untilEnd(of obstacle: Obstacle, _ facts: Diagnosis) -> Duration {

@@ -106,7 +106,8 @@ struct VirtualClient {
 
     var isSecure: Bool { redirect?.isSecure ?? hasSecureLink }
     /// What each connection of the client costs a node before the response.
-    var handshake: ByteCount { isSecure ? ByteCount(MessageOverhead.tlsHandshake) : .zero }
+    var handshake: ByteCount { isSecure ? handshakeIfSecure : .zero }
+    var handshakeIfSecure = ByteCount(MessageOverhead.tlsHandshake)
     var place: Place? { location.place }
     var isCrawler: Bool { traits.contains(.crawls) }
     var isRange: Bool { asksInRanges || received > 0 }

@@ -95,7 +95,7 @@ extension VirtualNetwork {
         }
         numbers += 1
         let id = IncomingRequestID(UInt64(numbers))
-        nodes[index].process?.publicServer.asked[id] = (caller, call, request.isAboutCopies)
+        nodes[index].process?.publicServer.asked[id] = (caller, call, request)
         deliver(request, from: asker, id, to: currentRun(of: index))
     }
 
@@ -110,21 +110,22 @@ extension VirtualNetwork {
 
     mutating func answer(_ id: IncomingRequestID, _ answer: PeerAnswer, from run: Run) {
         guard id != Self.refusedRequest else { return }
-        guard let (caller, call, isAboutCopies) = nodes[run.node].process?.publicServer.asked.removeValue(forKey: id)
+        guard let (caller, call, request) = nodes[run.node].process?.publicServer.asked.removeValue(forKey: id)
         else {
             return judge(.unsolicitedAnswer, at: run.node, "sends an answer without a request")
         }
-        send(answer, to: caller, call, from: run, isAboutCopies: isAboutCopies)
+        send(answer, to: caller, call, from: run, answering: request)
     }
 
     private mutating func send(
-        _ answer: PeerAnswer, to caller: Run, _ call: CallID, from run: Run, isAboutCopies: Bool = false
+        _ answer: PeerAnswer, to caller: Run, _ call: CallID, from run: Run, answering request: PeerRequest? = nil
     ) {
         let size = ByteCount(answer.wireCount + MessageOverhead.callHead)
         guard let answer = read(answer, by: run.node) else { return schedule(.callFailed(call, .malformed, caller)) }
         let isReplication =
-            isAboutCopies && nodes[run.node].process?.publicServer.meter.admitAsReplication(size) == true
-        var kind: TrafficClass = isReplication ? .replication : .overlay
+            request?.isAboutCopies == true
+            && nodes[run.node].process?.publicServer.meter.admitAsReplication(size) == true
+        var kind: TrafficClass = isReplication ? .replication : request?.isLookUp == true ? .answers : .overlay
         if case .proof = answer, !canAnswerRequests(run) { kind = .answers }
         guard !isLost(from: run.node, to: caller.node), reserve(size, for: kind, at: run) else {
             return schedule(.callFailed(call, .timedOut, caller), after: VirtualNetworkSettings.callTimeout)

@@ -37,7 +37,7 @@ struct VirtualServer {
     /// Clients that wait for the look-up of a file.
     var searching: [FileID: [ClientID]] = [:]
     /// Requests of other members that this node has not answered yet.
-    var asked: [IncomingRequestID: (caller: Run, call: CallID, isAboutCopies: Bool)] = [:]
+    var asked: [IncomingRequestID: (caller: Run, call: CallID, request: PeerRequest)] = [:]
     /// Requests of this node that have not ended yet.
     var calls: Set<CallID> = []
     /// The requests in `calls` that ask a member to prove its URL, with the ID of that member.

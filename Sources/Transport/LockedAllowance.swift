@@ -23,6 +23,7 @@ public final class LockedAllowance: Sendable {
     }
 
     private let state: Mutex<State>
+    private let sideUses = Mutex(SideUses())
     private let onLow: @Sendable (AllowanceSnapshot) -> Void
 
     public init(_ meter: AllowanceMeter, onLow: @escaping @Sendable (AllowanceSnapshot) -> Void) {
@@ -91,10 +92,16 @@ public final class LockedAllowance: Sendable {
         state.withLock { $0.meter.admitAsReplication(PeerClient.headSize + size) } ? .replication : .overlay
     }
 
+    /// Counts bytes towards the limit of their use, if they fit. They have to be paid as well.
+    public func admits(_ size: ByteCount, for use: SideUse, at now: Instant) -> Bool {
+        let limits = usage.limits
+        return sideUses.withLock { $0.take(size, for: use, of: limits.share, atOnce: limits.most, at: now) }
+    }
+
     /// The class that pays for a message about an index: that of copies, or else what redirects can spare. Accounts cause
     /// these messages, so they never take of what keeps the node in its network.
     public func trafficClass(ofIndex size: ByteCount) -> TrafficClass? {
-        let (usage, size) = (usage, PeerClient.headSize * 4 + size.percent(110))
+        let (usage, size) = (usage, PeerClient.headSize * 4 + size.withPackets)
         return usage.remaining(for: .replication) >= size
             ? .replication : usage.spareForAnswers >= size ? .answers : nil
     }
@@ -102,6 +109,8 @@ public final class LockedAllowance: Sendable {
     /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers have a lower
     /// limit than this node's own requests.
     public var canAnswerRequests: Bool { state.withLock(\.meter.canAnswerRequests) }
+
+    public var canPayForWithdrawal: Bool { state.withLock(\.meter.canPayForWithdrawal) }
 
     /// Counts a refusal to a non-member, before the refusal is paid for and sent. Returns false if non-members have
     /// used up their part of the allowance.

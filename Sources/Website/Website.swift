@@ -42,8 +42,8 @@ public final class Website: Sendable {
     let delivery = Delivery()
     /// The latest import of each account.
     let imports = Mutex<[String: (job: ShowImport, task: Task<Void, Never>)]>([:])
-    /// By account: what its last change has left at mirrors, until a page has said so.
-    let mirrorRemarks = Mutex<[String: String]>([:])
+    /// By account: what its last change has left at mirrors or members, until a page has said so.
+    let remarks = Mutex<[String: String]>([:])
     let nameLocks = KeyedLocks<StableName>()
     /// Nil unless the node runs.
     let oldHosts = Mutex<(any OldHostAccess)?>(nil)

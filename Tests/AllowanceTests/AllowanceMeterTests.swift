@@ -156,7 +156,8 @@ struct AllowanceMeterTests {
         #expect(meter.usage.remaining == .zero)
         #expect(meter.usage.remaining(for: .replication) == limits.guaranteed(.replication))
         #expect(meter.record(.megabytes(3), for: .serving) == .megabytes(3))
-        #expect(meter.usage.remaining(for: .replication) == .megabytes(2))
+        #expect(
+            meter.usage.remaining(for: .replication) == .megabytes(2) - .kibibytes(256), "the rest is for withdrawals")
         #expect(meter.usage.remaining(for: .overlay) == .megabytes(2))
         #expect(meter.record(.megabytes(3), for: .answers) == .megabytes(3))
         #expect(meter.usage.spent.sum == .megabytes(41), "also beyond the share")

@@ -50,6 +50,8 @@ import Transport
             let location = NetworkLocation(word: chance.next(), place: place, access: .zero)
             var client = VirtualClient(file: file, location: location, asked: network.now, entry: entry)
             client.hasSecureLink = network.nodes[entry].machine.schemes.isSecure(preferring: .random(using: &chance))
+            // The server in this test counts no packets, and makes no handshakes.
+            client.handshakeIfSecure = .zero
             var agent: String?
             if Bool.random(using: &chance) {
                 agent = (Self.agents + [nil]).randomElement(using: &chance)!
@@ -63,10 +65,6 @@ import Transport
             guard let length = network.request(of: client, at: run)?.file.length else { continue }
             // The server looks at a quota before it asks the router only once that has been near its limit.
             _ = network.limit(on: client, at: run)
-            guard !dependsOnHandshake(client, length, at: network.nodes[entry]) else {
-                network.conclude(id, .gaveUp)
-                continue
-            }
             let (served, explained) = try await answers(
                 at: network.nodes[entry], to: client, agent, length, network.now)
             network.decide(id, at: run)
@@ -81,14 +79,6 @@ import Transport
             seen.append(served)
         }
         #expect(seen.contains(.served) && Set(seen).count >= 4 && seen.count > 150)
-    }
-
-    /// The simulation pays for a TLS handshake, which the server in this test does not make.
-    private func dependsOnHandshake(_ client: VirtualClient, _ length: ByteCount, at node: VirtualNode) -> Bool {
-        guard let server = node.process?.publicServer, client.isSecure else { return false }
-        let left = server.meter.usage.promise - server.withheld(from: client.file, for: .serving)
-        let size = ByteCount(client.bytes(of: length).count)
-        return (size..<size + VirtualNetwork.headCost + client.handshake).contains(left)
     }
 
     private func answer(to id: ClientID, in network: VirtualNetwork) throws -> Answer {

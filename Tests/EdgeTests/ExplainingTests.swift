@@ -24,4 +24,13 @@ struct ExplainingTests {
         #expect(status == 200 || asked.contains(response.text.dropLast()))
         await world.stop()
     }
+
+    @Test(arguments: [("site/style.css", true), ("style.css", true), ("site/cover.jpg", false), ("cover.jpg", false)])
+    func `knows that only this node can send a style sheet at its path`(path: String, isBound: Bool) async throws {
+        let world = try await EdgeWorld(length: 60_000)
+        #expect(world.allowance.reserve(world.allowance.remaining, for: .serving))
+        let refusal = world.server.explain(world.file, at: path, to: try #require(IPAddress("127.0.0.1"))).refusal
+        #expect(refusal?.sentence.hasPrefix("Only this node can send this file") == isBound)
+        await world.stop()
+    }
 }

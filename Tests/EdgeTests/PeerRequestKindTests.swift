@@ -82,7 +82,7 @@ struct PeerRequestKindTests {
         }
         #expect(
             ofOverlay == [
-                "announce", "lookup", "offer", "manifest", "pieces", "confirm", "demand", "compare", "batch", "audit",
+                "announce", "offer", "manifest", "pieces", "confirm", "demand", "compare", "batch", "audit",
                 "introduce", "prove", "rules", "call-back", "join", "move", "arrivals", "certificate-check",
                 "file-report",
             ])

@@ -31,7 +31,8 @@ struct PeerTests {
         #expect(
             world.allowance.usage.spent
                 == ClassTotals(
-                    overlay: ByteCount(response.byteCount + Int64("HTTP/1.1 100 Continue\r\n\r\n".utf8.count))))
+                    overlay: ByteCount("HTTP/1.1 100 Continue\r\n\r\n".utf8.count),
+                    answers: ByteCount(response.byteCount)))
         await world.stop()
     }
 

@@ -232,6 +232,12 @@ private let key = RecoveryKey(seed: Bytes32(1, 2, 3, 4))
         #expect(marks.count <= 100)
     }
 
+    @Test func `lets a crash take only a part of what is left`() {
+        #expect(
+            SpendingMark(spent: share, of: share, left: ByteCount(800_000), periodEnds: end, after: nil).way
+                == ByteCount(200_000))
+    }
+
     @Test func `begins anew with a period, and follows a lowered limit`() {
         let first = SpendingMark(spent: .zero, of: share, periodEnds: end, after: nil)
         let last = SpendingMark(spent: .gigabytes(4), of: share, periodEnds: end, after: first)

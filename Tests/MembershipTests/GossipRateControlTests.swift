@@ -67,4 +67,42 @@ import Testing
         #expect(other.interval(of: there) == other.pulse)
         #expect((.zero ... .milliseconds(1)).contains(other.pulse - own.interval(of: here)))
     }
+
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func `has settled half an hour after forty members of one country have joined`(seed: UInt64) {
+        var world = World(seed: seed, settings: MembershipProtocol.Settings())
+        for number in 0..<40 {
+            let id = world.create()
+            world.renewCard(of: id) { $0.place = Place(latitude: 51, longitude: 10) }
+            if number == 0 { world.start(id) } else { world.join(id, through: world.ids[0]) }
+            world.run(for: .seconds(1))
+        }
+        world.run(for: .seconds(1_700))
+        // The first members have chosen among too few.
+        func chosen(in world: World) -> [Set<NodeID>] {
+            world.ids[10...].map { Set(world[$0].membership.view.slots.map(\.id)) }
+        }
+        let (neighbours, probes) = (chosen(in: world), world.probes)
+        world.run(for: .seconds(1_900))
+        #expect(chosen(in: world) == neighbours)
+        #expect(world.ids[10...].allSatisfy { world.probes[$0] == probes[$0] })
+    }
+
+    @Test func `only mentions the cards that it has passed on to a new neighbour`() throws {
+        var world = World(seed: 1, settings: MembershipProtocol.Settings())
+        world.start(world.create())
+        for _ in 0..<20 {
+            world.join(world.create(), through: world.ids[0])
+            world.run(for: .seconds(1))
+        }
+        // By then, the statuses that are renewed after ten minutes have spread too.
+        world.run(for: .seconds(1_150))
+        var membership = world[world.ids[8]].membership
+        let stranger = try #require(world.ids.last { $0 != world.ids[8] && !membership.neighbours.contains($0) })
+        let load = membership.load(for: try #require(membership.table.index(of: stranger)), at: world.now)
+        // A status that is still sent in full brings its card along.
+        let authors = load.news.filter { $0.cardholder == nil }.map(\.author)
+        #expect(load.news.compactMap(\.cardholder).filter { !authors.contains($0.short) } == [])
+        #expect(load.mentions.count >= 10)
+    }
 }

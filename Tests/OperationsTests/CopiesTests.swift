@@ -49,13 +49,18 @@ import Testing
         #expect(detail.withoutCopy?.map(\.node.id).first == Sample.founder)
     }
 
-    @Test func `a node that others do not reach at its URL says so of the copies that wait for it`() throws {
+    @Test(arguments: [
+        (Alert.Kind.portBlocked, MemberWithoutCopyView.Obstacle.sourceUnreached), (.requests, .sourceRequests),
+    ])
+    func `a node whose own problem holds copies up says so`(
+        problem: Alert.Kind, obstacle: MemberWithoutCopyView.Obstacle
+    ) throws {
         let much = ByteCount.gigabytes(1)
         let reading = try reading([(Sample.founder, much, much), (Sample.other, ByteCount(10), much)])
         var facts = reading.facts
-        facts.troubles = [Alert(kind: .portBlocked, sentence: "", since: Sample.noon)]
+        facts.troubles = [Alert(kind: problem, sentence: "", since: Sample.noon)]
         let detail = try detail(NodeSnapshot(facts: facts, overlay: reading.overlay, usage: reading.usage))
-        #expect(detail.withoutCopy?.map(\.obstacle) == [.sourceUnreached, nil])
+        #expect(detail.withoutCopy?.map(\.obstacle) == [obstacle, nil])
         #expect(detail.withoutCopy?.contains(where: \.canFinish) == false)
     }
 

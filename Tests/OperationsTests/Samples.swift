@@ -156,6 +156,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
 
     func repeatFailedChecks() async {}
     func usage() -> AllowanceSnapshot { Sample.usage }
+    func withholdsWithdrawals() -> Bool { false }
 
     func post(
         _ request: PostRequest, body: any AsyncSequence<[UInt8], any Error> & Sendable
@@ -254,7 +255,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return HandoverProgress(left: 1, of: 3)
     }
 
-    func why(_ file: FileID, from: IPAddress) async throws -> Explanation {
+    func why(_ file: FileID, at: StableName?, from: IPAddress) async throws -> Explanation {
         Explanation(decision, limitedFor: .seconds(60))
     }
     func place(of address: IPAddress) async -> Place? { Sample.berlin }

@@ -81,14 +81,16 @@ import Testing
         #expect(copied(world) == [2] && world.network.measures.spent[0].replication < .megabytes(25))
     }
 
-    @Test func `are not passed on by a small friend of a large publisher`() throws {
+    @Test(arguments: ["2000GB", "8GB"]) func `are not passed on by a small friend of a large publisher`(share: String)
+        throws
+    {
         let world = try world(
             """
-            nodes: [{name: large, share: 2000GB}, {name: small, count: 3, share: 1GB}]
-            files: [{name: film, count: 10, length: 80MB, publisher: large, posted: 10min}]
+            nodes: [{name: large, share: \(share)}, {name: small, count: 3, share: 1GB}]
+            files: [{name: film, count: 10, length: \(share == "8GB" ? 30 : 80)MB, publisher: large, posted: 10min}]
             """, hours: 2)
         #expect(copied(world).count == 10)
-        // Acknowledgements cost a thirtieth of the 800 MB, and passing on would cost two thirds.
+        // Acknowledgements cost a thirtieth of the files, and passing on would cost two thirds.
         let spent = world.network.measures.spent[1...].map(\.replication)
         #expect(spent.allSatisfy { $0 < .megabytes(40) }, "\(spent)")
     }

@@ -1,5 +1,6 @@
 import Allowance
 import Catalogue
+import Membership
 import Overlay
 import Primitives
 import Testing
@@ -14,11 +15,11 @@ import Testing
         return world
     }
 
-    @Test(arguments: ["publisher", "anybody"])
-    func `a crowd costs a quiet publisher no readers, since that can borrow back`(entry: String) throws {
+    @Test(arguments: [("auto", "publisher"), ("auto", "anybody"), ("0", "publisher")])
+    func `a crowd costs a quiet publisher no readers, since that can borrow back`(keep: String, entry: String) throws {
         var world = try world(
             """
-            nodes: [{name: quiet, count: 3, share: 1GB}, {name: studio, share: 1GB}]
+            nodes: [{name: quiet, count: 3, share: 1GB, keep: \(keep)}, {name: studio, share: 1GB}]
             clients: [Berlin]
             files:
               - {name: post, length: 8MB, publisher: quiet-1, posted: 10min}
@@ -34,8 +35,46 @@ import Testing
         #expect(service.publishers.map(\.servedAlone) == [20, 86])
         #expect(service.lostByJoining == 0)
         // The shares pay for 344. Some of the rest is held back for the lender, if others have seen its readers.
-        #expect((entry == "anybody" ? 260..<300 : 300..<320).contains(service.publishers[1].served))
+        #expect((entry == "anybody" || keep == "0" ? 260..<300 : 300..<320).contains(service.publishers[1].served))
         #expect(world.network.nodes[3].process?.overlay.refusedFiles().count == 1)
+    }
+
+    @Test(arguments: ["0", "auto"])
+    func `a publisher that keeps nothing borrows back for its first readers`(keptByFriends: String) throws {
+        var world = try world(
+            """
+            nodes:
+              - {name: quiet, share: 1GB, keep: 0}
+              - {name: friend, count: 2, share: 1GB, keep: \(keptByFriends)}
+              - {name: studio, share: 1GB}
+            clients: [Berlin]
+            files:
+              - {name: post, length: 8MB, publisher: quiet, posted: 10min}
+              - {name: other, count: 2, length: 1MB, publisher: friend, posted: 10min}
+              - {name: film, length: 10MB, publisher: studio, posted: 10min}
+            demand:
+              crowds: [{file: film, at: 1h, for: 2h, requests: 500}, {file: post, at: 4h, for: 1h, requests: 20}]
+            """, hours: 6)
+        #expect(world.report().service.lostByJoining == 0)
+    }
+
+    @Test func `members see a pause of lending, and its end at once`() throws {
+        var network = try world(
+            """
+            nodes: [{name: home, share: 100MB, keep: 0}, {name: friend, share: 100MB}]
+            files: [{name: film, length: 1MB, publisher: friend, posted: 10min}]
+            """, hours: 1
+        ).network
+        var limits = try #require(network.nodes[0].process?.overlay.ledger.limits)
+        for end in [WallTime.latest, nil] {
+            limits.bill.lendsAgainAt = end
+            network.deliver(.limitsChanged(limits), to: network.currentRun(of: 0))
+            network.run(for: .seconds(end == nil ? 2 : 7200))
+            let seen = try #require(network.nodes[1].process?.overlay.membership[network.nodes[0].id]?.status)
+            #expect(
+                end == nil
+                    ? seen.value.remaining.byteCount > .megabytes(50) : seen.value.remaining.byteCount.bytes == 1)
+        }
     }
 
     @Test func `nothing is held back for friends whose files nobody reads`() throws {

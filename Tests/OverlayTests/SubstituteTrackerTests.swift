@@ -168,6 +168,24 @@ import Testing
     }
 
     @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func `a publisher that cannot ask for its holders still knows them after a restart`(seed: UInt64) {
+        var scene = Scene(seed: seed, replicas: 3)
+        scene.network.run(for: .seconds(120))
+        func knownHolders() -> Int? {
+            scene.network.nodes[0].process?.overlay.catalogue.route(of: scene.file)?.holders.count
+        }
+        let (everybody, before) = (Array(scene.network.nodes.indices), knownHolders())
+        #expect(before ?? 0 >= 3)
+        scene.silence(everybody)
+        scene.network.run(for: .seconds(120))
+        scene.network.crash(0)
+        scene.network.start(0)
+        scene.silence([0])
+        scene.network.run(for: .seconds(60))
+        #expect(knownHolders() == before)
+    }
+
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
     func `a substitute's ignorance does not prove that a file does not exist`(seed: UInt64) {
         var scene = Scene(seed: seed, replicas: 0)
         var unknown = FileID(Bytes32(0, 1, 2, 3))

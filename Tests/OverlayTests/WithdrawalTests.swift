@@ -85,15 +85,20 @@ import Testing
             network.withdraw(file, on: 0)
             network.run(for: .seconds(10))
             #expect(network.holders(of: file).count >= 3, "seed \(seed): \(holders), \(network.holders(of: file))")
-            #expect(network.askEverywhere(for: file).allSatisfy { $0.isServed }, "seed \(seed)")
+            // The first publisher asks nobody, so it serves only if it has heard of the second.
+            func expectService() {
+                let outcomes = network.askEverywhere(for: file)
+                #expect(outcomes[0].isServed || outcomes[0] == .gone(.withdrawn), "seed \(seed)")
+                #expect(outcomes.dropFirst().allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
+            }
+            expectService()
             // Restarts do not change this.
             for index in 2..<6 {
                 network.crash(index)
                 network.start(index)
             }
             network.run(for: .seconds(10))
-            let outcomes = network.askEverywhere(for: file)
-            #expect(outcomes.allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
+            expectService()
             network.withdraw(file, on: 1)
             #expect(network.run(for: .seconds(10)) { $0.copies(of: file).isEmpty }, "seed \(seed)")
             network.run(for: .seconds(6))
@@ -368,7 +373,8 @@ import Testing
             network.post(manifest, on: 1, replicas: 0)
             network.run(for: .seconds(400))
             let outcomes = network.askEverywhere(for: file)
-            #expect(outcomes.allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
+            #expect(outcomes[0] == .gone(.withdrawn), "seed \(seed)")
+            #expect(outcomes.dropFirst().allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
         }
     }
 

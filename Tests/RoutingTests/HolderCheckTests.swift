@@ -17,6 +17,9 @@ struct HolderCheckTests {
         #expect(decision.holdersToCheck == (1...3).map { Table.id($0) })
         query.hasWaited = true
         #expect(Table.router(nodes.dropLast()).preview(query, at: Table.now).holdersToCheck.isEmpty)
+        let afterwards = router.explain(query, at: Table.now)
+        #expect(afterwards.choice == .redirect(nodes[4]))
+        #expect(afterwards.candidates.map(\.lacks) == [nil, .answering, .answering, .answering, .answering])
     }
 
     @Test func `a holder that a client has come back from is checked while the client is sent to another`() {

@@ -18,6 +18,13 @@ import Testing
         #expect(chosen(publisher: .zero, other: LendingSignal.ownFilesOnly) == nil)
     }
 
+    @Test func `are waited for while they do not answer, although they lend nothing`() {
+        let router = Table.router([
+            Table.node(1, Table.berlin, remaining: LendingSignal.ownFilesOnly, isPassedOver: true)
+        ])
+        #expect(router.explain(query, at: Table.now).choice == .nobody(.passedOver))
+    }
+
     @Test func `serve their own readers rather than send them to a holder that is nearly exhausted`() {
         func choice(other: ByteCount) -> Choice {
             let holder = Table.node(2, Table.berlin, remaining: other)

@@ -39,6 +39,17 @@ struct RetryAfterEstimateTests {
         #expect(router.untilServed(query, at: Table.now) == .seconds(3))
     }
 
+    @Test func `is not put off for a publisher that has just said that it cannot serve`() {
+        var router = Table.router(
+            [Table.node(2, Table.berlin, remaining: LendingSignal.ownFilesOnly)],
+            file: Table.file(holders: [RoutingHolder(id: Table.id(2), isComplete: true)], own: .complete, publisher: 2))
+        router.apply(.node(Table.node(0, Table.sydney, remaining: .zero, version: 2)))
+        var query = Table.query(from: Table.berlin, ownRemaining: .zero)
+        #expect(router.untilServed(query, at: Table.now) == .seconds(3))
+        query.sender = .init(Table.id(2).short, canServe: false)
+        #expect(router.untilServed(query, at: Table.now) == nil)
+    }
+
     @Test func `is not put off where nobody has allowance left`() {
         #expect(pauses(Self.router(other: .megabytes(15)), [0]) == [nil])
         #expect(pauses(Self.router(other: .gigabytes(1), permittedServers: .named([Table.id(1)])), [0]) == [nil])

@@ -139,6 +139,23 @@ struct SpeedTests {
         #expect(router.choice(redirected) == Table.id(chosen))
     }
 
+    @Test func `a node keeps the allowance for each reader whom it has offered to take back`() {
+        var router = Table.router([Table.node(1, Table.frankfurt)], ownCopy: .complete)
+        let left = ByteCount.megabytes(55)
+        let (far, near) = (
+            Table.query(from: Table.berlin, ownRemaining: left), Table.query(from: Table.sydney, ownRemaining: left)
+        )
+        #expect(router.choice(near) == Table.own)
+        #expect(
+            router.decide(Table.query(from: Table.berlin, ownRemaining: .megabytes(11)), at: Table.now).wayBack == nil)
+        #expect((0..<3).map { _ in router.decide(far, at: Table.now).wayBack != nil } == [true, true, false])
+        #expect(router.choice(Table.query(from: Table.berlin, tried: [0, 1], ownRemaining: left)) == Table.own)
+        let later = [0, 4, 10].map { router.explain(near, at: Table.now + .seconds($0)).chosen }
+        #expect(later == [Table.id(1), Table.id(1), Table.own])
+        router.apply(.node(Table.node(1, Table.frankfurt, isAlive: false)))
+        #expect(router.choice(near) == Table.own, "an offer is no reason to refuse a reader")
+    }
+
     @Test(arguments: [BitRate.zero, .fastest], [ByteCount.zero, .max])
     func `no report makes an estimate endless`(rate: BitRate, backlog: ByteCount) {
         let load = LineLoad(downloads: 65_535, backlog: backlog)

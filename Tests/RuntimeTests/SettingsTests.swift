@@ -97,7 +97,7 @@ func settingsComplaint(
             "replicas": "0", "open": "TRUE", "followBans": "no", "admitNewcomers": "False", "pulse": "1.5s",
             "geo": "/geo/x.mmdb",
             "trustedProxies": "127.0.0.0/8, 2001:db8::/32", "log": "Debug", "metrics": "[::1]:9180", "daily": "5 GB",
-            "rate": "100 Mbit", "uplink": "40 Mbit/s", "keep": "2 GB",
+            "rate": "100 Mbit", "uplink": "40 Mbit/s", "keep": "2 GB", "lend": "2027-01-31T19:00:00+01:00",
             "timeZone": "Europe/Berlin", "domain": "CDN.example.org",
             "networkName": "all.Friends.example.", "tlsCertificate": "/tls/a.pem",
             "tlsKey": "/tls/a.key", "tlsAuthority": "/tls/ours.pem",
@@ -119,7 +119,7 @@ func settingsComplaint(
         #expect(settings.contact == "Anna <anna@example.org>" && settings.notice == "Küche, Weg 1: 'Hof'")
         #expect(settings.daily == .gigabytes(5) && settings.rate == BitRate(bitsPerSecond: 100_000_000))
         #expect(settings.speedBound == .megabits(40) && settings.memory == .mebibytes(192))
-        #expect(settings.keep == .gigabytes(2))
+        #expect(settings.keep == .gigabytes(2) && settings.lend == WallTime(milliseconds: 1_801_418_400_000))
         #expect(settings.timeZone.identifier == "Europe/Berlin")
         #expect(settings.periodStarts == .weekday(6) && settings.counts == .both && settings.accrues)
         #expect(settings.interface == "eth0" && settings.notify == "logger -t 'a: b'" && !settings.torrents)

@@ -106,6 +106,13 @@ extension Verdict {
         #expect(reasons.map { Refusal(.holders($0)).pause } == [2, 2, 2, 2, 30].map { .seconds($0) })
     }
 
+    @Test func `promises nothing about a friend that keeps its allowance`() throws {
+        var node = Publisher(copy: .complete, friends: [friend(2, remaining: LendingSignal.ownFilesOnly)])
+        let refusal = try node.refusal(after: .share)
+        #expect(refusal.pause == .seconds(3600))
+        #expect(refusal.sentence.hasSuffix("can spare allowance for it now; that may change in 60 minutes."))
+    }
+
     @Test func `is to wait ten seconds for a first copy`() {
         var node = Publisher(copy: .complete, friends: [])
         #expect(node.ask { $0.firstCopy = .coming } == .wait(.copy(.milliseconds(500))))

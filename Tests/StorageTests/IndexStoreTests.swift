@@ -72,7 +72,9 @@ import Testing
         let key = IndexPointer.Key(.vault, of: NodeID(.zero))
         var counts: [Int?] = []
         for number in 1...UInt8(5) {
-            let (root, size, new) = try own.build(key) { try $0.add(Array(repeating: number, count: 10_000), at: [1]) }
+            let (root, size, new, _) = try own.build(key) {
+                try $0.add(Array(repeating: number, count: 10_000), at: [1])
+            }
             let pointer = IndexPointer(
                 key, time: WallTime(milliseconds: Int64(number)), root: root, size: size, note: [])
             let receipt = try member.take(
@@ -83,8 +85,41 @@ import Testing
         #expect(counts == [1, 2, 3, 3, 3])
     }
 
+    @Test func `keep earlier vaults only while they add little`() throws {
+        let key = IndexPointer.Key(.vault, of: NodeID(.zero))
+        var counts: [Int?] = []
+        for number in 1...UInt8(5) {
+            let (root, size, _, _) = try own.build(key) { builder in
+                for row in 0..<UInt32(1500) {
+                    try builder.add(Array(repeating: number, count: 1000), at: row.wireBytes)
+                }
+            }
+            let pointer = IndexPointer(
+                key, time: WallTime(milliseconds: Int64(number)), root: root, size: size, note: [])
+            var receipt = try member.take(pointer, at: now)
+            while case .missing(let ids) = receipt {
+                receipt = try member.take(pointer, blocks: own.blocks(ids, of: key), at: now)
+            }
+            counts.append(try member.versions(of: key)?.all.count)
+        }
+        #expect(counts == [1, 2, 3, 3, 3])
+    }
+
+    @Test func `keep no earlier vault that is much larger`() {
+        func version(_ number: Int64, megabytes: Int64) -> IndexPointer {
+            IndexPointer(
+                IndexPointer.Key(.vault, of: NodeID(.zero)), time: WallTime(milliseconds: number),
+                root: Bytes32(UInt64(number), 0, 0, 0), size: .megabytes(megabytes), note: [])
+        }
+        let kept = KeptVersions(version(1, megabytes: 8)).adding(version(2, megabytes: 40), at: now)?
+            .adding(version(3, megabytes: 36), at: now)
+        #expect(kept?.adding(version(4, megabytes: .max / 1_000_000), at: now)?.all.count == 4)
+        #expect(kept?.all.map(\.size) == [36, 40, 8].map(ByteCount.megabytes))
+        #expect(kept?.adding(version(4, megabytes: 5), at: now)?.all.map(\.size) == [5, 8].map(ByteCount.megabytes))
+    }
+
     private func publish(_ version: UInt8, _ lineage: LineageEntry? = nil) throws -> IndexPointer {
-        let (root, size, _) = try own.build(key) { builder in
+        let (root, size, _, _) = try own.build(key) { builder in
             for number in 0..<UInt32(20_000) {
                 try builder.add(number == 777 ? [version] : bytes(40), at: number.wireBytes)
             }

@@ -81,6 +81,8 @@ import Testing
             founder: node(1), networkKey: Bytes32(1, 2, 3, 4), certificate: nil, cardVersion: 4)
         #expect(try database.leaveNetwork(founding: alone) == [others.file])
         #expect(try database.leftovers() == [others.file], "until their bytes are gone")
+        try database.forgetLeftovers(goneFrom: PieceFolder(at: scratch.path + "/files"))
+        #expect(try database.leftovers() == [])
         for database in [database, try Storage.Database(at: scratch.path + "/potluck.sqlite")] {
             #expect(try database.membership() == alone)
             #expect(try database.certificates() == [])

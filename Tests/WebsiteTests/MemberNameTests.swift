@@ -60,6 +60,14 @@ import Transport
         #expect(Appeal(url: url, thanking: [("a\nb", nil)])?.checked(for: "paul") == nil)
     }
 
+    @Test func `do not deny a file that changes too often for them while its publisher is away`() async throws {
+        for number in 0..<5 { try await paul.put("/paul/apt/state", "\(number)") }
+        try await share(publisher)
+        #expect(try await member.visitor.request("GET", "/paul/apt/").text.contains(#"href="state""#))
+        let error = await #expect(throws: HTTPError.self) { try await self.read("state", from: .v4(1)) }
+        #expect(error?.status == .unavailable)
+    }
+
     @Test func `have nothing that is private or unpublished`() async throws {
         try await paul.publish("public.mp3", "public")
         let hidden = try await [
@@ -177,7 +185,7 @@ import Transport
         site.library.node.forgetSnapshot()
         let (names, key) = (try await site.library.ownNames(), IndexPointer.Key(.names, of: site.node.identity.nodeID))
         let times = Dictionary(uniqueKeysWithValues: names.names(after: []).map { ($0, WallTime(milliseconds: since)) })
-        let (root, size, _) = try store.build(key) { try names.write(since: times, into: &$0) }
+        let (root, size, _, _) = try store.build(key) { try names.write(since: times, into: &$0) }
         let time = (try store.pointer(of: key)?.time ?? NodeInMemory.now) + .seconds(1)
         try store.adopt(IndexPointer(key, time: time, root: root, size: size, note: Array(Self.host.utf8)))
         member.library.names.reload(key.publisher)

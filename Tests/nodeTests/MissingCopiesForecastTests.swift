@@ -49,7 +49,7 @@ import Testing
         }
         #expect(
             MissingCopiesForecast.reasons(members)
-                == "m0 and m3 do not answer, and m1 has too little of its allowance left, and m2 has too little room on its disk, or "
+                == "m0 and m3 do not answer, and m1 has too little allowance to lend, and m2 has too little room on its disk, or "
                 + "a faulty disk"
         )
         let obstacles: [MemberWithoutCopyView.Obstacle] = [.unreached, .declined, .publisherShare, .sourceUnreached]

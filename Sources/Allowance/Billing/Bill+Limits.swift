@@ -13,6 +13,8 @@ public struct BillLimits: Hashable, Sendable {
     /// The sum of all classes at which the node stops lending, so that the machine's other programs have what they will
     /// probably need. Readers of the node's own files may take more.
     public var lendingCap: ByteCount?
+    /// Set while the owner has paused lending: when the pause ends, or `WallTime.latest`.
+    public var lendsAgainAt: WallTime?
 
     public init() {}
 

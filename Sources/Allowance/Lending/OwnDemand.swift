@@ -104,10 +104,12 @@ public struct OwnDemand: Hashable, Sendable {
         Double(remaining.bytes) > need(in: period, at: now)
     }
 
+    public var isOnFirstDay: Bool { observed < Self.firstDay }
+
     /// Like `expected`, but cautious at the end of a period. On its first day, a node may have seen the readers of only a few
     /// minutes, so it does not count on that end at all.
     private func need(in period: Period, at now: WallTime) -> Double {
-        let partLeft = max(period.partLeft(at: now), observed < Self.firstDay ? 1 : Self.leastPartLeft)
+        let partLeft = max(period.partLeft(at: now), isOnFirstDay ? 1 : Self.leastPartLeft)
         return partLeft * Double(expected(in: period, at: period.starts).bytes)
     }
 

@@ -39,7 +39,7 @@ public struct HeavyReaders: Sendable {
                 || kind == .range && refusalCost >= whole / 40
         }
 
-        var weight: Int64 { (sent + redirected + lent).bytes + 1000 * Int64(refusals) }
+        public var weight: Int64 { (sent + redirected + lent).bytes + 1000 * Int64(refusals) }
     }
 
     public struct Unusual: Sendable {
@@ -50,7 +50,7 @@ public struct HeavyReaders: Sendable {
     }
 
     /// All three take about 2 MB. Whoever makes one in a thousand requests stays in them.
-    private var tables = [3 of HeaviestEntries<Row>](repeating: HeaviestEntries(limit: 3_000))
+    private var tables = [3 of HeaviestEntries<UInt64, Row>](repeating: HeaviestEntries(limit: 3_000))
     private var periodEnds = WallTime.latest
     /// The most rows of each kind that are shown and stored.
     private static let shown = 20

@@ -31,7 +31,7 @@ public struct ReaderQuotas: Sendable {
     }
 
     /// It takes 0.5 MB. A group that is forgotten has taken less than a thousandth of all.
-    private var taken = HeaviestEntries<Taken>(limit: 12_000)
+    private var taken = HeaviestEntries<UInt64, Taken>(limit: 12_000)
     /// It is emptied when it has `storedLimit` keys.
     private var nearLimit: Set<UInt64> = []
     private var ends = (period: WallTime.latest, day: WallTime.latest)

@@ -9,8 +9,8 @@ int clinux_reserve(int descriptor, int64_t length);
 /// Starts writing this part of the file from memory to disk, without waiting for it. A hint: reports no errors.
 void clinux_begin_writeback(int descriptor, int64_t offset, int64_t length);
 
-/// Reserves disk space for the first `length` bytes of the file without changing its length. A hint: reports no errors.
-void clinux_reserve_ahead(int descriptor, int64_t length);
+/// Reserves disk space for the first `length` bytes of the file without changing its length. Returns 0 or an error number.
+int clinux_reserve_ahead(int descriptor, int64_t length);
 
 /// Whether this part of the file seems to be in memory: checks its first, middle and last page, and loads nothing.
 /// False if the system does not tell.

@@ -25,6 +25,9 @@ extension FileCatalogue {
         /// trackers sends about 3.5 kB. When less than half of the burst is left, a look-up asks only one tracker and
         /// sends 1.2 kB. So a lasting flood of look-ups costs 10 MB a day, after a burst of 0.6 MB.
         public static let failedLookUpBudget = TokenRate(burst: 256, every: .seconds(10))
+        /// The part of the share that all look-ups of readers may take in a month, and about what one question to a tracker costs.
+        static let lookUpPercent: Int64 = 2
+        static let questionCost = ByteCount(1500 as Int64)
         /// How long clients are told to wait if too many look-ups are under way. Most look-ups end within a round trip.
         public static let lookUpPause = Duration.seconds(2)
         /// How often this node repeats the announcements of all files that it holds. If its files have sixty different

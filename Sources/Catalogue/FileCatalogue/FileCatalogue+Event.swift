@@ -36,7 +36,7 @@ extension FileCatalogue {
         /// this node can still spend on sending copies of them.
         case capacity(
             replication: ByteCount, freeDisk: ByteCount, kept: ByteCount = .zero, forCopies: CopyMeans = .unlimited,
-            receivable: ByteCount = .max)
+            receivable: ByteCount = .max, monthlyShare: ByteCount = .max)
         /// It is time to look for files posted here whose copies can be paid now. Repeated every few minutes.
         case reviewCopies
         /// Readers of a file that this node tracks find the lines of all holders full. Repeated while they do.
@@ -67,6 +67,8 @@ extension FileCatalogue {
         case posted(Verified<Manifest>, sha256: Bytes32)
         /// The owner wants copies of these files now, even if nobody reads them.
         case copiesWanted([FileID])
+        /// A new member has the bytes of these files already, from its time as a supporter.
+        case broughtAlong([FileID], by: NodeID)
         /// The operator withdraws a file that was posted here. Has no effect on other files.
         case withdraw(FileID)
         /// The operator does not want to hold or serve this file, or the files of this publisher. Files posted here

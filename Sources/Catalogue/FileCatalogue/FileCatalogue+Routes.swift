@@ -82,6 +82,13 @@ extension FileEntry {
             let holder = FileRoute.Holder(id: heard.holder, isComplete: heard.isWhole)
             if holder.id == posting.publisher { holders.insert(holder, at: 0) } else { holders.append(holder) }
         }
+        // After a restart, a copy is served a moment before its other holders are known.
+        if holders.isEmpty, fields.holding?.isComplete == true, heard(from: posting.publisher) == nil,
+            !isLeftOut(posting.publisher),
+            !fields.liars.contains(posting.publisher)
+        {
+            holders = [FileRoute.Holder(id: posting.publisher, isComplete: true)]
+        }
         let copy: FileRoute.OwnCopy
         switch fields.holding {
         case .some(let holding) where holding.isComplete: copy = .complete

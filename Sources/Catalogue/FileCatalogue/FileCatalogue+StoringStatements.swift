@@ -116,6 +116,8 @@ extension FileCatalogue {
         guard let until = files[file]?.freshUntil, until <= now, downloads[file] == nil else {
             return markRouteChanged(file)
         }
+        let isBeingTold = outboxes.values.contains { $0[.withdrawn].failures == 0 && $0[.withdrawn].contains(file) }
+        guard !isBeingTold else { return timers.add(.forget(file), at: now + Constants.unsettledLifetime) }
         drop(file)
     }
 
@@ -134,16 +136,19 @@ extension FileCatalogue {
     }
 
     /// Sets a timer to forget a file that is no longer held, tracked or fetched. Until then, the file's entry counts as
-    /// a cached look-up result. The default lifetime is enough to tell the trackers that this node gave the file up.
+    /// a cached look-up result. The default lifetime is enough to tell the trackers that this node gave the file up. Withdrawn
+    /// files go sooner if they are many, since their entries cannot be packed.
     mutating func treatAsLookedUp(_ file: FileID, for lifetime: Duration? = nil) {
         guard let entry = files[file], entry.holding == nil, entry.placement == nil, entry.freshUntil == nil,
             entry.revalidation == nil, downloads[file] == nil
         else { return }
         noteListChange(of: entry)
         let hasEnded = !entry.postings.isEmpty && inForce(entry).isEmpty && isNearTracker(own, of: file)
+        let isCrowded = entry.postings.isEmpty && files.lookedUpCount > limits.filesPerStep
+        let usual = isCrowded ? Constants.unsettledLifetime : Constants.settledLifetime
         // The entry is kept at least until `goneUntil`, since clients are told until then that the file is gone.
         let until = max(
-            now + (hasEnded ? Constants.endedLifetime : lifetime ?? Constants.settledLifetime), entry.goneUntil ?? now)
+            now + (hasEnded ? Constants.endedLifetime : lifetime ?? usual), entry.goneUntil ?? now)
         files[file]?.freshUntil = until
         timers.add(.forget(file), at: until)
         markRouteChanged(file)

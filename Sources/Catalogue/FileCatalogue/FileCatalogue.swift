@@ -24,6 +24,8 @@ public struct FileCatalogue: Sendable {
     var firstCopies = FirstCopies()
     var capacity = RemainingAllowanceAndDisk()
     var lookUps: TrackerLookUps
+    /// Whether the links of other publishers lead to this node too, as they do with a name for the whole network.
+    let sharesLinks: Bool
     var downloads: ReplicaDownloads
     var calls = PendingCalls()
     /// Announcements that wait to be sent, by receiver.
@@ -77,10 +79,12 @@ public struct FileCatalogue: Sendable {
         own: NodeID, holdings: [Holding] = [], restored: KnownFiles? = nil, withdrawals: [RememberedWithdrawal] = [],
         owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
-        hasHolderLists: Bool = false, policy: HoldingPolicy, generator: SeededGenerator, limits: Limits = Limits()
+        hasHolderLists: Bool = false, sharesLinks: Bool = false, policy: HoldingPolicy, generator: SeededGenerator,
+        limits: Limits = Limits()
     ) {
         self.own = own
         self.limits = limits
+        self.sharesLinks = sharesLinks
         self.generator = generator
         members = KnownMembers(own: own)
         files = restored ?? KnownFiles(own: own, limits: limits)
@@ -127,7 +131,8 @@ public struct FileCatalogue: Sendable {
             findInvitersOfLiars()
         case .wrongBytes(let holder, let file): exclude(holder, from: file)
         case .readmitted: readmitted()
-        case .capacity(let replication, let freeDisk, let kept, let forCopies, let receivable):
+        case .capacity(let replication, let freeDisk, let kept, let forCopies, let receivable, let monthlyShare):
+            lookUps.follow(monthlyShare: monthlyShare)
             capacity.receivable = receivable
             capacity.kept = kept
             measured(forCopies: forCopies)
@@ -167,6 +172,7 @@ public struct FileCatalogue: Sendable {
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
         case .copiesWanted(let files): hastenCopies(of: files)
+        case .broughtAlong(let files, let member): noteBytes(of: files, at: member)
         case .wasSuspended: makeSureOfCopies()
         case .circles(let circles): confineFiles(to: circles)
         case .arriving(let nodes): expect(arriving: nodes)

@@ -80,6 +80,8 @@ public struct Posting: Statement {
     public var pieceSize: ByteCount { geometry.pieceSize }
     public var geometry: PieceGeometry { PieceGeometry(length: length) }
     public var signer: SignerID { .node(publisher) }
+    /// Whether the publisher is the only holder, so that no other node learns of the file.
+    public var staysAtPublisher: Bool { audience == .named([publisher]) }
 
     /// Whether the name can be the last component of a path: not empty, at most `nameLimit` bytes, printable, without
     /// slashes, and neither `.` nor `..`.

@@ -39,11 +39,13 @@ public struct Withdrawal: Statement {
         self.signature = signature
     }
 
-    /// A draft that withdraws this posting and all earlier ones of the file by its publisher.
+    /// A draft that withdraws this posting and all earlier ones of the file by its publisher. No other node can bring back a
+    /// posting that has stayed at its publisher, so that one ends now.
     public init(of posting: Posting, at now: WallTime) {
+        let end = posting.staysAtPublisher ? now : posting.expires
         self.init(
             file: posting.file, publisher: posting.publisher, sequence: posting.sequence, at: now,
-            keptUntil: posting.expires.map { min($0 + Self.afterlife, .latest) })
+            keptUntil: end.map { min($0 + Self.afterlife, .latest) })
     }
 
     public var signer: SignerID { .node(publisher) }

@@ -45,7 +45,7 @@ extension SwarmDownload {
         static let slowPart = 0.3
         static let plentifulCopies: Int64 = 32
         /// A source is poor if it lends less than one of so many parts of what such a holder lends.
-        static let poorParts: Int64 = 16
+        static let poorParts: Int64 = 4
         /// The most sources known for one file. Further ones are ignored.
         static let sources = 64
     }

@@ -1,4 +1,4 @@
-internal import Primitives
+public import Primitives
 
 /// Keeps a file findable while its trackers are exhausted, that is, have no allowance left for answers.
 ///
@@ -6,6 +6,9 @@ internal import Primitives
 /// member in the file's ranking of members becomes their substitute. The substitute tracks the file until a regular
 /// tracker accepts the file's records. Dynamo calls this hinted handoff (DeCandia et al., 2007, section 4.6).
 extension FileCatalogue {
+    /// Whether the member had no allowance for its last answer.
+    public func isExhausted(_ member: NodeID) -> Bool { members.exhausted.contains(member) }
+
     /// Records whether a node (a member or this node) has run out of allowance for answers.
     mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
         guard members.noteExhaustion(of: member, isExhausted) else { return }

@@ -187,10 +187,12 @@ struct AdminRoutes: Sendable {
     private func estimate(_ query: QueryParameters) async throws -> EstimateView {
         let length = try query.integer("length", in: 0...Int.max)
         let replicas = try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit)
+        let files = try query.optionalInteger("files", in: 1...Int.max) ?? 1
         let earlier = try query.optionalText("earlier").map(FileID.init(typed:))
         let reading = await node.reading()
         let audience = try query.optionalText("to").map { try reading.audience(named: $0) }
-        return reading.estimate(length: ByteCount(length), replicas: replicas, for: audience, after: earlier)
+        return reading.estimate(
+            length: ByteCount(length), files: files, replicas: replicas, for: audience, after: earlier)
     }
 
     private func why(_ query: QueryParameters) async throws -> DecisionView {
@@ -201,7 +203,7 @@ struct AdminRoutes: Sendable {
                 .unusable,
                 "“\(text.printable)” is not an IP address; give one such as 192.0.2.7 or 2001:db8::7 with --from.")
         }
-        return try await node.why(file, from: address)
+        return try await node.why(file, at: query.optionalText("name").map(StableName.init(checking:)), from: address)
     }
 
     /// Keys that this version cannot change are ignored, whatever their values are.

@@ -17,10 +17,11 @@ struct ChangeMiddleware: RouterMiddleware {
         }
         var response = answer
         if let name = HTTPField.Name(CopiesAtMirrors.field) { response.headers[name] = remark }
-        if effect != .harmless, (try? node.recovery.isOverruled) == true,
-            let name = HTTPField.Name(AdminAPI.warningField)
-        {
+        guard effect != .harmless, let name = HTTPField.Name(AdminAPI.warningField) else { return response }
+        if (try? node.recovery.isOverruled) == true {
             response.headers[name] = AdminAPI.overruledWarning
+        } else if await node.status.withholdsWithdrawals() {
+            response.headers[name] = AdminAPI.withheldWarning
         }
         return response
     }

@@ -22,17 +22,15 @@ final class AnswerQuotas: Sendable {
     private struct State {
         /// A full table forgets the clients that have taken least.
         var clients = FixedSizeTable<Instant>(size: 4096)
-        var refusals = Instant.zero
-        var rejections = Instant.zero
-        var documents = Instant.zero
+        var common = SideUses()
         var periodNumber: UInt32 = 0
         var most = ByteCount.zero
     }
 
     private let state = Mutex(State())
 
-    /// The parts of the share that one address, one prefix, all refusals, all rejections and all documents may take at once.
-    private static let parts = (address: 0.02, prefix: 0.08, refusals: 0.03, rejections: 0.01, documents: 0.05)
+    /// The parts of the share that one address and one prefix may take at once. `SideUse` limits all clients together.
+    private static let parts = (address: 0.02, prefix: 0.08)
     /// A refusal counts this many times against its client, so that one address cannot use up the part for refusals.
     private static let refusalWeight = 4.0
     /// A smaller share counts as this one, so that an address always gets a few pages.
@@ -43,22 +41,8 @@ final class AnswerQuotas: Sendable {
     func admit(
         _ size: ByteCount, _ kind: Kind, to client: Client?, _ usage: AllowanceSnapshot, at now: Instant
     ) -> Bool {
-        withState(usage, size, at: now) { state, cost, filled in
-            guard let refusals = kind == .refusal ? filled(state.refusals, cost / Self.parts.refusals) : state.refusals,
-                let rejections = kind == .rejection
-                    ? filled(state.rejections, cost / Self.parts.rejections) : state.rejections
-            else { return false }
-            if let client {
-                let cost = kind == .refusal ? cost * Self.refusalWeight : cost
-                guard let address = filled(state.clients[client.address], cost / Self.parts.address),
-                    let prefix = filled(state.clients[client.prefix], cost / Self.parts.prefix)
-                else { return false }
-                state.clients.set(address, for: client.address, rank: address.nanoseconds)
-                state.clients.set(prefix, for: client.prefix, rank: prefix.nanoseconds)
-            }
-            (state.refusals, state.rejections) = (refusals, rejections)
-            return true
-        }
+        let use: SideUse? = kind == .answer ? nil : kind == .refusal ? .refusals : .rejections
+        return count(size, weight: kind == .refusal ? Self.refusalWeight : 1, of: use, to: client, usage, at: now)
     }
 
     /// Counts a torrent file or a Metalink towards the limit of all of them; `admit` has to follow. A client that is
@@ -66,36 +50,37 @@ final class AnswerQuotas: Sendable {
     func admitDocument(_ size: ByteCount, to client: Client?, _ usage: AllowanceSnapshot, at now: Instant)
         -> Bool
     {
-        withState(usage, size, at: now) { state, cost, filled in
-            if let client {
-                guard filled(state.clients[client.address], cost / Self.parts.address) != nil,
-                    filled(state.clients[client.prefix], cost / Self.parts.prefix) != nil
-                else { return false }
-            }
-            guard let documents = filled(state.documents, cost / Self.parts.documents) else { return false }
-            state.documents = documents
-            return true
-        }
+        count(size, weight: 1, of: .documents, to: client, usage, at: now)
     }
 
     func forget(_ client: Client) {
         state.withLock { for key in [client.address, client.prefix] { $0.clients.set(.zero, for: key, rank: 0) } }
     }
 
-    /// `body` gets the size as a part of the share, and a function that adds a part of a bucket to it, unless it overflows.
-    private func withState(
-        _ usage: AllowanceSnapshot, _ size: ByteCount, at now: Instant,
-        _ body: (inout State, Double, (Instant?, Double) -> Instant?) -> Bool
+    /// - Parameter weight: how many times the size counts against the client.
+    private func count(
+        _ size: ByteCount, weight: Double, of use: SideUse?, to client: Client?, _ usage: AllowanceSnapshot,
+        at now: Instant
     ) -> Bool {
-        let drain = Double(Duration.month.wholeNanoseconds)
+        let (whole, drain) = (max(usage.limits.most, Self.smallestShare), Double(Duration.month.wholeNanoseconds))
+        func filled(_ emptyAt: Instant?, part: Double) -> Instant? {
+            let level =
+                Double(max(0, (emptyAt ?? now).nanoseconds - now.nanoseconds)) + weight * size.fraction(of: whole)
+                / part * drain
+            return level <= drain ? Instant(nanoseconds: now.nanoseconds + Int64(level)) : nil
+        }
         return state.withLock { state in
             if state.periodNumber != usage.periodNumber || state.most != usage.limits.most {
                 state = State(periodNumber: usage.periodNumber, most: usage.limits.most)
             }
-            return body(&state, size.fraction(of: max(usage.limits.most, Self.smallestShare))) { emptyAt, part in
-                let level = Double(max(0, (emptyAt ?? now).nanoseconds - now.nanoseconds)) + part * drain
-                return level <= drain ? Instant(nanoseconds: now.nanoseconds + Int64(level)) : nil
-            }
+            let address = client.flatMap { filled(state.clients[$0.address], part: Self.parts.address) }
+            let prefix = client.flatMap { filled(state.clients[$0.prefix], part: Self.parts.prefix) }
+            guard client == nil || address != nil && prefix != nil else { return false }
+            if let use, !state.common.take(size, for: use, of: whole, atOnce: whole, at: now) { return false }
+            guard use != .documents, let client, let address, let prefix else { return true }
+            state.clients.set(address, for: client.address, rank: address.nanoseconds)
+            state.clients.set(prefix, for: client.prefix, rank: prefix.nanoseconds)
+            return true
         }
     }
 }

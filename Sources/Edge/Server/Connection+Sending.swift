@@ -1,3 +1,4 @@
+import Allowance
 import NIOCore
 import Overlay
 import Primitives
@@ -60,10 +61,11 @@ extension Connection {
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
         let firstCopy = FirstCopy(
             request, head, hasMirror: current.mirrors?.links.isEmpty == false, waited: current.waitedForCopy, shared)
+        let withheld = services.routing.withheld(from: request.file, isCopy: request.signer != nil)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening,
-            withheld: firstCopy?.kept ?? services.routing.withheld(from: request.file, isCopy: request.signer != nil),
+            withheld: firstCopy?.withheld(beside: withheld) ?? withheld,
             isInPieces: remote?.mayChange == false,
             allowance: services.allowance)
         guard var budget else {
@@ -220,7 +222,7 @@ extension Connection {
         if request.isSample {
             // A file in a bucket would show the bucket's speed.
             guard size <= SampleRequest.sizes.upperBound, body(for: request) == nil,
-                shared.sampleBudget.admit(size, of: services.allowance, at: services.now())
+                services.allowance.admits(size, for: .lineSamples, at: services.now())
             else { throw .samples }
             return ClientReservation(prefix: nil, isSample: true)
         }

@@ -9,13 +9,19 @@ extension PublicServer {
     ///
     /// The result may be wrong for a reader whose proxy is missing from `trustedProxies`, because the server counts such downloads
     /// under the proxy's address.
+    /// - Parameter path: the reader's path below its account, if it does not come with the file's link.
     public func explain(
-        _ id: FileID, to client: IPAddress, isSecure: Bool = false, port: RoutingQuery.LinkPort = .ofOwnURL,
+        _ id: FileID, at path: String? = nil, to client: IPAddress, isSecure: Bool = false,
+        port: RoutingQuery.LinkPort = .ofOwnURL,
         mirrors: [MirrorLink] = []
     ) -> Explanation {
         let (services, head) = (shared.services, HTTPRequestHead())
         guard let file = services.routing.file(id) else { return Explanation(services.routing.absence(of: id)) }
-        let resource = Resource(file, at: RequestedLink(id, name: Array(file.name.utf8)), head, shared)
+        var link = RequestedLink(id, name: Array(file.name.utf8))
+        if let path, let name = path.split(separator: "/").last, name != path || PathFile.isBound(path) {
+            link = RequestedLink(id, name: Array(name.utf8), from: .path(PathFile(.posted(id), modified: 0)))
+        }
+        let resource = Resource(file, at: link, head, shared)
         if let reason = resource.refusal { return Explanation(reason) }
         let reader = services.readers.reader(of: head, client, from: client, shared.settings.trustedProxies)
         let arrival = Arrival(place: services.place(client), isSecure: isSecure, port: port, mirrors: mirrors)
@@ -33,8 +39,10 @@ extension ReaderGate {
         var verdict =
             isBlocked(head, by: resource.file.publisher)
             ? .refuse(.blocked) : gate.verdict(on: &request, reserving: download.bytesToReserve)
-        if verdict == .serve, !canPay(for: download) {
-            (request.obstacle, request.hasFailed) = (services.allowance.shortage, true)
+        // The server meets these obstacles only when it reserves the bytes.
+        let shortage = canPay(for: download) ? nil : services.allowance.shortage
+        if verdict == .serve, let obstacle = limit(on: download.bytesToReserve, of: resource.file) ?? shortage {
+            (request.obstacle, request.hasFailed) = (obstacle, true)
             verdict = gate.verdict(on: &request, reserving: nil)
         }
         let decision = services.routing.explain(request.query, at: services.now())

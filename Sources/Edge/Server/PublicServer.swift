@@ -94,6 +94,7 @@ public final class PublicServer: Sendable {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler(shared: shared))
+                    try channel.pipeline.syncOperations.addHandler(SilenceHandler(shared: shared))
                     try channel.pipeline.syncOperations.addHandler(
                         DelayedAcknowledgementHandler(allowance: shared.services.allowance))
                     guard shared.settings.pacesAccepting else { return }

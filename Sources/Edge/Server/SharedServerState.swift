@@ -22,11 +22,8 @@ final class SharedServerState: Sendable {
     let negativeCache = NegativeCache()
     let answerQuotas = AnswerQuotas()
     let line: SharedLine
-    /// For the samples by which members measure the line.
-    let sampleBudget = SideBudget(percent: 1)
     let proxies: ProxySetupReporter
     let torrentTracker = Mutex(TorrentTracker(generator: SeededGenerator(seed: .random(in: 0...UInt64.max))))
-    let trackerBudget = SideBudget(percent: 2)
     /// For the torrents that have a client connected.
     let pieceOffers = Mutex<[InfoHashes: PieceOffers]>([:])
     /// Threads that read from the disk, so that the event loops do not wait for it; one per core. Their queue is

@@ -1,3 +1,4 @@
+import Allowance
 import NIOCore
 import Primitives
 import Routing
@@ -53,7 +54,7 @@ extension Connection {
         let size = ByteCount(usage?.costAround ?? 0) + ByteCount(body.count + Self.trackerHeadLength)
         // The client then asks the next tracker.
         guard gate.admitAnswer(size * Self.trackerWeight, .answer, of: services.allowance.usage),
-            shared.trackerBudget.admit(size, of: services.allowance, at: services.now())
+            services.allowance.admits(size, for: .torrentTracker, at: services.now())
         else {
             return leaveUnanswered()
         }

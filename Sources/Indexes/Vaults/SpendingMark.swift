@@ -14,8 +14,11 @@ public struct SpendingMark: Codable, Hashable, Sendable {
 
     /// - Parameters:
     ///   - limit: the smaller of the share and the daily limit.
+    ///   - left: of the share. The way is at most a quarter of it, so that a crash does not take the rest.
     ///   - last: of this run. It is kept until it is reached.
-    public init(spent: ByteCount, of limit: ByteCount, periodEnds: WallTime, after last: SpendingMark?) {
+    public init(
+        spent: ByteCount, of limit: ByteCount, left: ByteCount = .max, periodEnds: WallTime, after last: SpendingMark?
+    ) {
         let last = last.flatMap { $0.periodEnds == periodEnds.milliseconds ? $0 : nil }
         let longest = max(limit / 40, .megabytes(1))
         if let last, spent.bytes < last.next, last.way <= longest {
@@ -23,7 +26,8 @@ public struct SpendingMark: Codable, Hashable, Sendable {
             return
         }
         (self.periodEnds, self.spent, origin) = (periodEnds.milliseconds, spent.bytes, last?.origin ?? spent.bytes)
-        next = (spent + min(longest, max((spent - ByteCount(origin)) / 16, limit / 2000, .megabytes(1)))).bytes
+        let usual = max((spent - ByteCount(origin)) / 16, limit / 2000, .megabytes(1))
+        next = (spent + min(longest, usual, max(left / 4, .kibibytes(16)))).bytes
     }
 
     public var way: ByteCount { ByteCount(next - spent) }

@@ -34,6 +34,9 @@ public struct KeptVersions: WireCodable, Equatable, Sendable {
     public static let memory = Duration.seconds(30 * 86_400)
     /// Beyond this many, earlier versions are thinned out.
     public static let earlierLimit = 24
+    /// What is gone takes no room: earlier versions may add so much, and a quarter, to the size of the latest ones. Those that a
+    /// takeover has replaced stay at any size.
+    static let surplus = ByteCount.megabytes(4)
     /// Further sides of a fork are refused.
     static let forkLimit = 4
 
@@ -66,9 +69,21 @@ public struct KeptVersions: WireCodable, Equatable, Sendable {
                 old.lineage.term < lineage.term ? .takeover : old.lineage.head == lineage.head ? .housekeeping : .change
             next.earlier.append(Earlier(old, replacedAt: now, by: cause))
         }
-        next.earlier.removeAll { now - $0.replacedAt > Self.memory }
+        let room = next.room
+        next.earlier.removeAll { now - $0.replacedAt > Self.memory || $0.pointer.size > room && $0.cause != .takeover }
         while next.earlier.count > Self.earlierLimit { next.dropOneEarlier(at: now) }
         return next
+    }
+
+    /// A pointer can state any size.
+    private var room: ByteCount { heads.reduce(Self.surplus) { $0 + min($1.size, .max / 16).percent(125) } }
+
+    /// Returns whether it has dropped one.
+    /// - Parameter size: of the blocks of all versions.
+    public mutating func dropEarlier(ifTaking size: ByteCount, at now: WallTime) -> Bool {
+        guard size > room, !earlier.isEmpty, !earlier.contains(where: { $0.cause == .takeover }) else { return false }
+        dropOneEarlier(at: now)
+        return true
     }
 
     /// Drops the version that stands for the shortest time, measured by its age. So many recent versions stay, and a few old

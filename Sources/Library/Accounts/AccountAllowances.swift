@@ -23,20 +23,17 @@ public final class AccountAllowances: Sendable {
         let household: AddressRange
     }
 
-    /// Beyond this many readers, the half that has got least is forgotten.
-    private static let readerLimit = 20_000
-
     private struct State {
         var periodStarts: WallTime?
         var sent: [String: ByteCount] = [:]
         var prepaid: [String: ByteCount] = [:]
         /// Only for accounts with a limit.
-        var sentToReaders: [Reader: ByteCount] = [:]
+        var sentToReaders = HeaviestEntries<Reader, ByteCount>(limit: 20_000)
 
         func admits(_ size: ByteCount, of length: ByteCount, to reader: Reader, limit: ByteCount?) -> Bool {
             guard let limit else { return true }
             // A player asks for the rest of a file again and again, and reads only a part each time.
-            let before = sentToReaders[reader] ?? .zero
+            let before = sentToReaders.values[reader] ?? .zero
             return (sent[reader.account] ?? .zero) + size <= limit && (before + size <= limit / 4 || before < length)
         }
     }
@@ -73,11 +70,7 @@ public final class AccountAllowances: Sendable {
             guard state.admits(size, of: length, to: reader, limit: limit) else { return false }
             state.sent[account, default: .zero] += size
             guard limit != nil else { return true }
-            if state.sentToReaders.count >= Self.readerLimit {
-                let largest = state.sentToReaders.sorted { $0.value > $1.value }.prefix(Self.readerLimit / 2)
-                state.sentToReaders = Dictionary(uniqueKeysWithValues: largest.map { ($0.key, $0.value) })
-            }
-            state.sentToReaders[reader, default: .zero] += size
+            state.sentToReaders.change(reader, new: .zero) { $0 += size }
             return true
         }
     }
@@ -115,8 +108,10 @@ public final class AccountAllowances: Sendable {
     public func giveBack(_ size: ByteCount, to account: String, by household: AddressRange? = nil) {
         state.withLock { state in
             state.sent[account] = max(.zero, (state.sent[account] ?? .zero) - size)
-            guard let reader = household.map({ Reader(account: account, household: $0) }) else { return }
-            state.sentToReaders[reader] = state.sentToReaders[reader].map { max(.zero, $0 - size) }
+            guard let reader = household.map({ Reader(account: account, household: $0) }),
+                state.sentToReaders.values[reader] != nil
+            else { return }
+            state.sentToReaders.change(reader, new: .zero) { $0 = max(.zero, $0 - size) }
         }
     }
 

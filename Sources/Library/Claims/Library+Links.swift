@@ -24,7 +24,13 @@ extension Library: PublishingOperations {
         return read { records in claims.map { ClaimView($0, records, snapshot) } }
     }
 
-    public func hastenCopies(of file: FileID) throws { try node.host.hastenCopies(of: [file]) }
+    public func hastenCopies(of file: FileID) async throws {
+        if reconciler.fleeting.hasten(file) {
+            await resumeLastingFiles()
+            try await reconciler.reconcile([file])
+        }
+        try node.host.hastenCopies(of: [file])
+    }
 
     public func withdraw(_ file: FileID, as request: WithdrawalRequest) async throws -> [ClaimView] {
         let snapshot = try await node.current()
@@ -178,9 +184,10 @@ extension Library: PublishingOperations {
         var claim = earlier.map { link.sentAgain(after: $0, replacingTerms: request.isReplacing) } ?? link
         let hidden = earlier.flatMap { $0.kind == .publication && $0.audience.isHidden ? $0 : nil }
         claim.isUnreleased = hidden != nil
-        return LinkPost(
-            arrival: Arrival(file: file, link: privateLinks[claim.file], claim: claim),
-            isReplacing: request.isReplacing, heldBack: hidden)
+        var arrival = Arrival(file: file, link: privateLinks[claim.file], claim: claim)
+        arrival.isFleeting =
+            name.isPath && reconciler.fleeting.expects(file.digests.length, for: name, claim.terms, at: now())
+        return LinkPost(arrival: arrival, isReplacing: request.isReplacing, heldBack: hidden)
     }
 
     private func plan(_ request: PostRequest, of file: IngestedFile) async throws -> LinkPost {

@@ -120,6 +120,14 @@ extension Library {
         if let reason = permit.access.refusal { throw HTTPError(reason) }
         var file = PathFile(.posted(found.file), modified: found.modified, account: account)
         file.ownerInLinks = permit.ownerInLinks
+        if found.length <= PathFile.smallLimit {
+            file.note = { [self] in
+                guard case .refused = $0 else { return }
+                reconciler.fleeting.noteRefusedReader(at: now())
+                // If this fails, `maintain` tries again.
+                if reconciler.fleeting.hasten(found.file) { Task { try? await hastenCopies(of: found.file) } }
+            }
+        }
         return file
     }
 

@@ -1,5 +1,6 @@
 import Catalogue
 import Claims
+import Edge
 import Operations
 import Primitives
 import Storage
@@ -14,6 +15,8 @@ struct Arrival: Sendable {
     let claim: Claim
     /// Set if its posting has to keep the date of an earlier one.
     var postedAt: WallTime?
+    /// See `FleetingFiles`.
+    var isFleeting = false
 
     var id: FileID { claim.file }
 }
@@ -31,8 +34,12 @@ final class Reconciler: Sendable {
     private let node: NodeConnection
     private let now: @Sendable () -> WallTime
     private let locks = KeyedLocks<FileID>()
+    let fleeting = FleetingFiles()
     /// The postings reflect the claims that have expired until then.
     private let expiredUntil = Mutex(WallTime(milliseconds: 0))
+
+    /// When to tell the catalogue again whose copies are urgent, which a restart makes it forget. It knows their holders by then.
+    private let hastensAt: Mutex<WallTime?>
 
     /// Files with postings that `Library.adoptReturned` has not seen yet. Their number shows whether another one has come
     /// back while it was at work.
@@ -40,6 +47,7 @@ final class Reconciler: Sendable {
 
     init(own: NodeID, store: RecordStore, node: NodeConnection, now: @escaping @Sendable () -> WallTime) {
         (self.own, self.store, self.node, self.now) = (own, store, node, now)
+        hastensAt = Mutex(now() + .seconds(10))
     }
 
     /// Goes on after a failure, so that one file cannot hold up the others, and throws at the end.
@@ -68,6 +76,9 @@ final class Reconciler: Sendable {
         }
         try await reconcile(store.unreconciled.union(lapsed.keys))
         expiredUntil.withLock { $0 = now }
+        if hastensAt.withLock({ $0.map { $0 <= now } == true && $0.take() != nil }) {
+            try await reconcile(Set(node.host.catalogue().unreadFiles))
+        }
         if store.hasSpareMarks { try await store.transact { _ in } }
     }
 
@@ -84,6 +95,10 @@ final class Reconciler: Sendable {
         return try await locks.perform(for: seen) { [self] in
             let host = try node.host
             let (manifests, new) = try await prepare(arrivals, storesBytes: storesBytes)
+            for (arrival, manifest) in zip(arrivals, manifests) {
+                let isFleeting = arrival.isFleeting && manifest.value.posting.staysAtPublisher
+                fleeting.note(arrived: arrival.id, isFleeting: isFleeting, at: now())
+            }
             var changed: Set<FileID> = []
             try await host.store(storesBytes ? zip(arrivals, manifests).map { ($0.file, $1) } : []) {
                 do {
@@ -105,8 +120,11 @@ final class Reconciler: Sendable {
     /// The unsigned posting of a file that has no other claim.
     func draft(for arrival: Arrival, sequence: UInt64 = 0) throws -> Posting {
         guard
-            let wanted = WantedPosting(for: [arrival.claim], by: own, usualCopies: try node.host.usualCopies, at: now())
+            var wanted = WantedPosting(for: [arrival.claim], by: own, usualCopies: try node.host.usualCopies, at: now())
         else { throw AdminError(.unusable, "“\(arrival.claim.name)” has expired while it was being posted.") }
+        if arrival.isFleeting || [arrival.claim].concernNoMember(length: arrival.file.digests.length, at: now()) {
+            wanted.stay(at: own)
+        }
         let content = (arrival.file.digests.length, arrival.file.sha256, arrival.link?.key.sha256)
         return try draft(of: arrival.id, content, wanted, postedAt: arrival.postedAt ?? now(), sequence: sequence)
     }
@@ -173,10 +191,12 @@ final class Reconciler: Sendable {
             if !plan.urgent.isEmpty { host.hastenCopies(of: plan.urgent) }
             try await host.note(names: plan.names)
             if let failure { throw failure }
+            return plan.fleeting
         }
     }
 
     private struct Plan {
+        var fleeting: Set<FileID> = []
         var postings: [Posting] = []
         var withdrawals: [FileID] = []
         var withdrawnNames: [FileID: String] = [:]
@@ -199,10 +219,16 @@ final class Reconciler: Sendable {
             if returnedPostings.withLock({ $0[file] != nil }), store.lacksClaim(for: posting, among: claims) {
                 continue
             }
-            guard let wanted = WantedPosting(for: claims, by: own, usualCopies: copies, at: now) else {
+            guard var wanted = WantedPosting(for: claims, by: own, usualCopies: copies, at: now) else {
                 if posting.expires ?? .latest > now { plan.withdrawals.append(file) }
                 if !claims.isEmpty { plan.withdrawnNames[file] = posting.name }
                 continue
+            }
+            if posting.staysAtPublisher {
+                if fleeting.contains(file) { plan.fleeting.insert(file) }
+                if plan.fleeting.contains(file) || claims.concernNoMember(length: posting.length, at: now) {
+                    wanted.stay(at: own)
+                }
             }
             plan.budgets.append(BudgetPlan(of: file, claims, at: now))
             plan.names[file] = claims.filter { $0.isLive(at: now) }.sorted { $0.since < $1.since }.map(\.postedName)
@@ -230,6 +256,14 @@ final class Reconciler: Sendable {
             throw AdminError(.unusable, "This name or media type cannot be posted; give others with --name and --type.")
         }
         return draft
+    }
+}
+
+extension [Claim] {
+    /// Whether only sources have the file, without copies, and messages about it would cost about as much as its readers.
+    fileprivate func concernNoMember(length: ByteCount, at now: WallTime) -> Bool {
+        length <= PathFile.smallLimit
+            && allSatisfy { !$0.isLive(at: now) || $0.kind == .source && $0.terms.copies == 0 }
     }
 }
 

@@ -30,8 +30,11 @@ public struct MemberShelf: Sendable {
         guard owner.isSource || isMissing && owner.hasUnlisted else { return nil }
         let url = await node.url(ofAnswering: publisher)
         guard url == nil, isMissing, owner.isSource else { return url }
-        throw HTTPError(.unavailable, "The publisher of this file does not answer now.", pause: .seconds(30))
+        throw Self.silence
     }
+
+    private static let silence = HTTPError(
+        .unavailable, "The publisher of this file does not answer now.", pause: .seconds(30))
 
     // MARK: Files
 
@@ -45,6 +48,7 @@ public struct MemberShelf: Sendable {
         }
         let (value, current) = try await library.names.entry(.path, path, in: self)
         let files = try value.map { bytes in try checked { try PathEntry(wireBytes: bytes).files } } ?? []
+        if value != nil, files.isEmpty, await node.url(ofAnswering: publisher) == nil { throw Self.silence }
         guard let latest = files.first, latest.keptUntil > now else { return nil }
         let version = library.trees.version(for: request, current: current, at: now)
         return try await file(
@@ -100,24 +104,32 @@ public struct MemberShelf: Sendable {
     public func entries(in folder: String, limit: Int) async throws -> [FolderEntry] {
         guard !owner.isSource, folder.utf8.count <= TreePath.limit else { return [] }
         let prefix = NameKey.path.of(name, folder.isEmpty ? "" : folder + "/")
-        return try await read(atMost: NetworkNames.readLimits.page) { index, _ in
+        let entries = try await read(atMost: NetworkNames.readLimits.page) { index, _ in
             var entries: [FolderEntry] = []
             try index.scan(from: prefix) { key, value in
                 guard key.starts(with: prefix), entries.count < limit else { return .stop }
-                guard let latest = try PathEntry(wireBytes: value).files.first, latest.versions.upperBound == .max,
-                    let file = try? usable(latest)
-                else { return .next }
+                let latest = try PathEntry(wireBytes: value).files.first
+                let file = latest.flatMap { $0.versions.upperBound == .max ? try? usable($0) : nil }
+                guard latest == nil || file != nil else { return .next }
                 let first = key.dropFirst(prefix.count).prefix { $0 != UInt8(ascii: "/") }
                 let (name, isFile) = (String(decoding: first, as: UTF8.self), first.endIndex == key.endIndex)
                 entries.append(
                     isFile
-                        ? FolderEntry(name: name, length: latest.length, file: file, modified: latest.modified)
+                        ? FolderEntry(
+                            name: name, length: latest?.length ?? .zero, file: file, modified: latest?.modified)
                         : FolderEntry(name: name, length: nil))
                 // "0" follows the slash.
                 return isFile ? .next : .skip(to: prefix + first + [UInt8(ascii: "0")])
             }
             return entries
         }
+        // The reader is then sent to the publisher, which knows all files.
+        if entries.contains(where: { $0.length != nil && $0.file == nil }),
+            await node.url(ofAnswering: publisher) != nil
+        {
+            throw HTTPError.notFound
+        }
+        return entries
     }
 
     public func channel(_ collection: String?) async throws -> Channel? {

@@ -109,6 +109,7 @@ struct NamedContent: WireCodable, Equatable {
 
 /// The files that are kept for a path, the latest first.
 struct PathEntry: WireCodable {
+    /// Empty if only the publisher knows the path's file; see `FleetingFiles`.
     var files: [NamedContent]
 
     init(_ files: some Sequence<NamedContent>) { self.files = Array(files.prefix(Trees.versionLimit)) }

@@ -16,6 +16,7 @@ public struct OwnNames: Sendable {
     fileprivate let sources: [String: [(path: String, record: SourceRecord)]]
     fileprivate let isDenied: @Sendable (FileID) -> Bool
     fileprivate let appeal: Appeal?
+    fileprivate let fleeting: Set<FileID>
 
     /// The accounts and sources that have something for readers, and those of `earlier` whose feeds people may still follow.
     public func names(after earlier: some Sequence<String>) -> Set<String> {
@@ -28,15 +29,22 @@ public struct OwnNames: Sendable {
 
     /// Waits for the disk.
     /// - Parameter since: for each of `names`, when it was first in the index.
-    public func write(since: [String: WallTime], into builder: inout IndexBuilder) throws {
+    /// - Returns: a digest of all that readers can notice, which holds until the process ends.
+    @discardableResult
+    public func write(since: [String: WallTime], into builder: inout IndexBuilder) throws -> Int {
+        var hasher = Hasher()
         let names = since.keys.sorted()
         let accounts = names.filter { records.accounts[$0] != nil && sources[$0] == nil }
         var owners = since.mapValues(OwnerEntry.init)
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        func add(_ value: [UInt8], at key: [UInt8]) throws {
+            try builder.add(value, at: key)
+            for bytes in [key, value] { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
+        }
         func add(_ entries: [(key: [UInt8], value: [UInt8])]) throws {
             for (key, value) in entries.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-                try builder.add(value, at: key)
+                try add(value, at: key)
             }
         }
         try add(
@@ -61,6 +69,7 @@ public struct OwnNames: Sendable {
             records.index.byName.filter { since[$0.key.account] != nil && sources[$0.key.account] == nil }.map {
                 (NameKey.stableName.of($0.account, $0.name), entry(of: $1).wireBytes)
             })
+        var versions: [String: Int] = [:]
         for name in names {
             owners[name]?.isSource = sources[name] != nil
             owners[name]?.hasPublications = records.index.byAccount[name] != nil
@@ -72,12 +81,22 @@ public struct OwnNames: Sendable {
                 guard !files.contains(where: { $0.claim.isRestricted || $0.file.file.isPrivate }) else {
                     return { owners[name]?.hasUnlisted = true }()
                 }
-                try builder.add(
-                    PathEntry(files.lazy.map(content)).wireBytes, at: NameKey.path.of(name, files[0].file.path))
+                guard !fleeting.contains(files[0].file.file) else {
+                    owners[name]?.hasUnlisted = true
+                    return try add(PathEntry([]).wireBytes, at: NameKey.path.of(name, files[0].file.path))
+                }
+                let kept = files.dropFirst().filter { snapshot.posting(here: $0.file.file)?.staysAtPublisher != true }
+                try add(
+                    PathEntry(([files[0]] + kept).lazy.map(content)).wireBytes,
+                    at: NameKey.path.of(name, files[0].file.path))
             }
-            owners[name]?.treeVersion = version
+            versions[name] = version
         }
+        for name in names { hasher.combine([NameKey.owner.of(name), owners[name]?.wireBytes]) }
+        let digest = hasher.finalize()
+        for (name, version) in versions { owners[name]?.treeVersion = version }
         try add(owners.map { (NameKey.owner.of($0), $1.wireBytes) })
+        return digest
     }
 
     private func entry(of channel: Channel) -> ChannelEntry {
@@ -134,7 +153,7 @@ extension Library {
         }
         return try await OwnNames(
             records: records, snapshot: node.current(), mirrors: mirrors, trees: trees.spareReader(), sources: files,
-            isDenied: isDenied, appeal: appeal)
+            isDenied: isDenied, appeal: appeal, fleeting: reconciler.fleeting.all)
     }
 
     /// The posted files that a source can give again.

@@ -121,16 +121,28 @@ final class RecordStore: Sendable {
     /// Whether it is unreconciled because of a change in this run. A mark from before may only have been left over.
     func hasChangedSinceStart(_ file: FileID) -> Bool { marks.withLock { $0.open[file] ?? 0 > 0 } }
 
+    /// For files that `reconciling` has put off. Those that are not `done` are unreconciled again.
+    func resume(_ files: [FileID], done: Set<FileID>) {
+        marks.withLock { marks in
+            marks.changeCount += 1
+            for file in files where marks.open[file] != nil || !done.contains(file) {
+                marks.open[file] = marks.changeCount
+            }
+            marks.done.formUnion(done.filter { marks.open[$0] == nil })
+        }
+    }
+
     /// Passes the claims on each file to `body`. The files then count as reconciled, unless they have changed again.
-    func reconciling(_ files: [FileID], _ body: ([[Claim]]) async throws -> Void) async throws {
+    /// - Parameter body: returns the files that it puts off until `resume`, or until the next start.
+    func reconciling(_ files: [FileID], _ body: ([[Claim]]) async throws -> Set<FileID>) async throws {
         let (claims, seen) = try await database.perform { database in
             (try database.claims(onEach: files), self.marks.withLock { $0.changeCount })
         }
-        try await body(claims)
+        let putOff = try await body(claims)
         marks.withLock { marks in
             for file in files where marks.open[file] ?? .max <= seen {
                 marks.open[file] = nil
-                marks.done.insert(file)
+                if !putOff.contains(file) { marks.done.insert(file) }
                 index.withLock { $0.noteReconciled(file) }
             }
             // A large folder would otherwise leave its memory behind.

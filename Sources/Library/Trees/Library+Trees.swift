@@ -59,7 +59,9 @@ extension Library {
                     mediaType: request.mediaType, terms: Terms(copies: request.replicas), since: now())
                 // Its path may be refused, so members learn nothing yet of a file that the account may hold back.
                 claim.isUnreleased = hidden.contains(claim.file) || stems.contains(request.name.prefix { $0 != "." })
-                return Arrival(file: file, link: nil, claim: claim)
+                let isFleeting = reconciler.fleeting.expects(
+                    file.digests.length, for: StableName(account: name, name: request.name), claim.terms, at: now())
+                return Arrival(file: file, link: nil, claim: claim, isFleeting: isFleeting)
             }
             try await admit(arrivals) { try $0.stage(arrivals, for: name, until: $0.now + Self.stagingTime) }
             return arrivals.map(\.id)
@@ -94,7 +96,7 @@ extension Library {
         }
         try change.save(claim)
         // A path leaves no trace when it ends, but its link was given out and must not pass to somebody else.
-        if link.kind == .link { try change.withdraw(link) }
+        if link.kind == .link, !reconciler.fleeting.contains(link.file) { try change.withdraw(link) }
         _ = try write(tree, lost: [], snapshot, in: &change)
     }
 
@@ -148,6 +150,9 @@ extension Library {
                 at: now)
             try change.claim(new, of: name, like: sent, after: published)
             change.records.trees[name]?.changes += 1
+            reconciler.fleeting.note(new, replacing: replaced, of: name, at: now)
+            // A replaced file that has stayed here may be back.
+            change.markedFiles.formUnion(new.map(\.file))
             // Their claims stay for as long as their files are kept.
             if tree.deletes { CopiesAtMirrors.current?.note(ended: unlisted.map { "\(name)/\($0.path)" }) }
         }

@@ -12,8 +12,8 @@ struct ChangeLog: Sendable {
         fileprivate(set) var isOutdated = false
         /// How many times the change was sent in full. Sending only its digest (a short identifier) does not count.
         fileprivate(set) var fullSends: UInt8 = 0
-        /// Whether this is the card of a new member. In a small network, it is sent to all neighbours in full.
-        fileprivate(set) var isIntroduction = false
+        /// Until then, it is sent to all neighbours in full, as the card of a new member is in a small network.
+        fileprivate(set) var wholeUntil = Instant.zero
     }
 
     /// Distinguishes this log from those that the node had before it was restarted.
@@ -31,9 +31,9 @@ struct ChangeLog: Sendable {
     /// dropped. Of the values that are older than its `age` parameter, `drop` keeps only the newest.
     private var pastHeads: [(at: Instant, position: UInt64)] = []
 
-    mutating func append(_ news: MemberNews, isIntroduction: Bool = false) {
+    mutating func append(_ news: MemberNews, wholeUntil: Instant = .zero) {
         head += 1
-        let change = Change(position: head, news: news, digest: news.digest, isIntroduction: isIntroduction)
+        let change = Change(position: head, news: news, digest: news.digest, wholeUntil: wholeUntil)
         changes.appendSparingly(change)
         places[change.digest] = UInt32(truncatingIfNeeded: head)
         if case .card(let card) = news { cards[card.nodeID.short] = head }

@@ -109,6 +109,8 @@ extension MembershipProtocol {
         distantProbe.probe = nil
         guard probe.isSecond else { return probeFar(index, isSecond: true, isRepeated: false, at: now, &effects) }
         distantProbe.count += 1
+        distantProbe.due =
+            now + (distantProbe.count < settings.firstFarCount ? settings.firstFarPause : settings.farSpacing)
         measured(now - probe.at, index, saying: coordinate, at: now)
     }
 }

@@ -99,7 +99,7 @@ extension MembershipProtocol {
         guard makeRoom(&effects), table.insert(news, since: now) != nil else { return false }
         areBansStale = true
         noteInviter(on: card.certificate)
-        note(news, forwarding, isIntroduction: true)
+        note(news, forwarding, wholeUntil: isSmallNetwork ? now + settings.quietAge : .zero)
         noteComingOrGoing(of: card.nodeID)
         effects.records.append(.news(news))
         effects.joined(card.nodeID)
@@ -249,8 +249,8 @@ extension MembershipProtocol {
         return false
     }
 
-    private mutating func note(_ news: Verified<MemberNews>, _ forwarding: Forwarding, isIntroduction: Bool = false) {
-        if forwarding.isPassedOn { table.log.append(news.value, isIntroduction: isIntroduction) }
+    private mutating func note(_ news: Verified<MemberNews>, _ forwarding: Forwarding, wholeUntil: Instant = .zero) {
+        if forwarding.isPassedOn { table.log.append(news.value, wholeUntil: wholeUntil) }
     }
 
     /// Records that `source` knows this news, whether or not the news was new here.

@@ -106,18 +106,19 @@ extension MembershipProtocol {
     /// The age at which a status is renewed if only the coordinate has changed.
     private var renewal: Duration {
         let age = (ownStatements.draft?.at ?? own.since) - own.since
-        return min(max(age, settings.firstMovedAge), settings.movedAge)
+        return age < settings.firstMovedAge * 2 ? settings.firstMovedAge : settings.movedAge
     }
 
     /// Whether other members must know the change at once. This is so if this node has run out of allowance, or has
-    /// some again. It is also so if this node can no longer afford a file that clients request, or if the remaining
+    /// some again, or lends far more than before. It is also so if this node can no longer afford a file that clients request, or if the remaining
     /// bytes have changed together with the card.
     private func isUrgentChange(from drafted: OwnStatements.Facts) -> Bool {
         let (before, remaining) = (drafted.remaining, ownStatements.facts.remaining)
         let fallsShort =
             before.byteCount >= ownStatements.unaffordableLength
             && remaining.byteCount < ownStatements.unaffordableLength
-        return fallsShort || (before == .nothing) != (remaining == .nothing)
+        let lendsAgain = remaining.byteCount / 16 > max(before.byteCount, own.card.value.share / 1024)
+        return fallsShort || lendsAgain || (before == .nothing) != (remaining == .nothing)
             || ownStatements.hasNewCard && before != remaining
     }
 

@@ -47,7 +47,7 @@ extension MembershipProtocol {
     }
 
     mutating func sendPulse(_ index: Int, _ silence: inout PendingReply, at now: Instant, _ effects: inout Effects) {
-        let load = load(for: index)
+        let load = load(for: index, at: now)
         let number = nextNumber()
         silence.sentDatagrams.add(number, at: now)
         silence.catchUpCount = load.catchUpCount
@@ -74,7 +74,7 @@ extension MembershipProtocol {
 
     mutating func received(_ pulse: Pulse, from index: Int, at now: Instant, _ effects: inout Effects) {
         takePulseState(of: pulse, on: index, at: now, &effects)
-        var load = load(for: index)
+        var load = load(for: index, at: now)
         if !load.news.isEmpty, !table[link: index].answersWithNews.spend(settings.answersWithNews(self.pulse), at: now)
         {
             load = EnvelopeNews(through: table.acknowledged(index), hasMore: true)

@@ -35,13 +35,13 @@ extension MembershipProtocol {
 
     /// Selects the news that fits into an envelope: first the news that the member asked for, then the changes that the
     /// member has not acknowledged, then the entries of the link's `catchUp`.
-    mutating func load(for index: Int) -> EnvelopeNews {
+    mutating func load(for index: Int, at now: Instant) -> EnvelopeNews {
         var load = EnvelopeNews(through: table.acknowledged(index))
         settleWants(of: index)
         // Leaves space for the digests of the news that this node asks for.
         load.space -= table[link: index].wants.count * EnvelopeNews.digestBytes
         fill(&load, withOrdersOf: index)
-        let told = fill(&load, withChangesFor: index)
+        let told = fill(&load, withChangesFor: index, at: now)
         for position in told { table.log.told(position) }
         guard !load.hasMore else { return load }
         for entry in table[link: index].catchUp {
@@ -83,12 +83,12 @@ extension MembershipProtocol {
     }
 
     /// Adds unacknowledged changes, and returns the positions of those that are sent in full.
-    private func fill(_ load: inout EnvelopeNews, withChangesFor index: Int) -> [UInt64] {
+    private func fill(_ load: inout EnvelopeNews, withChangesFor index: Int, at now: Instant) -> [UInt64] {
         var told: [UInt64] = []
         let known = table.known(index)
         for change in table.log.changes(after: load.through) {
             if isForTelling(change, to: index, knowing: known) {
-                let isWhole = change.isIntroduction && isSmallNetwork || change.fullSends < settings.fullSends
+                let isWhole = now < change.wholeUntil || change.fullSends < settings.fullSends
                 guard isWhole ? tell(change.news, to: &load, on: index) : mention(change, to: &load) else {
                     load.hasMore = true
                     return told

@@ -147,7 +147,8 @@ extension MembershipProtocol {
             guard let distance = distance(to: index) else { continue }
             let id = table.members.id(index)
             let isNear = view.slots.contains { $0.id == id && $0.role == .near }
-            let weighed = isNear ? distance * settings.viewHysteresis : distance
+            // Members of one country often have the same place, so a distance of zero has to favour the neighbour too.
+            let weighed = (distance + 1) * (isNear ? settings.viewHysteresis : 1)
             guard best.count < count || weighed < best[count - 1].distance else { continue }
             best.insert((weighed, index), at: best.partitioningIndex { $0.distance > weighed })
             if best.count > count { best.removeLast() }

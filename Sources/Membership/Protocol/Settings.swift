@@ -93,15 +93,16 @@ extension MembershipProtocol {
         /// wrong by about as much. Without this minimum age, renewals would be frequent wherever many datagrams are
         /// lost, because coordinates keep moving there.
         public var movedAge: Duration = .seconds(3 * 3_600)
-        /// Used instead of `movedAge` just after a start. This minimum age then doubles with each renewal, up to
-        /// `movedAge`.
+        /// Used instead of `movedAge` for the statuses of the first twenty minutes, in which the coordinate is learned.
         public var firstMovedAge: Duration = .seconds(600)
         /// The time between probes of random members that are not neighbours. Their round trips improve the coordinate,
         /// because the neighbours may all be in similar places (Sources/README.md, *Coordinates*).
         public var farSpacing: Duration = .seconds(3600)
-        /// The time between the first `firstFarCount` probes. `firstFarCount` is twice the number of neighbours that
-        /// `Vivaldi` keeps for the coordinate. Together, these probes cost 26 kB.
+        /// The time between attempts until `firstFarCount` probes are answered, and the pause after each of these answers.
+        /// `firstFarCount` is twice the number of neighbours that `Vivaldi` keeps for the coordinate. Together, these probes
+        /// cost 26 kB.
         public var firstFarSpacing: Duration = .seconds(60)
+        public var firstFarPause: Duration = .seconds(15)
         public var firstFarCount = 64
         /// Whether the bans of the founder and its deputies apply here. This node's own bans always do.
         public var followsBans = true

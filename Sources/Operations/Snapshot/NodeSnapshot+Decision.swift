@@ -82,7 +82,8 @@ extension NodeSnapshot {
             spent: isThisNode ? usage.spent.sum.fraction(of: usage.limits.share) : candidate.spent,
             load: Int(candidate.node.load), remaining: candidate.node.remaining,
             speed: SpeedView(candidate.node.line.speed), downloads: candidate.node.line.report.load.downloads,
-            seconds: candidate.seconds, isDoubtful: candidate.reach == .sure ? nil : true)
+            seconds: candidate.seconds, isDoubtful: candidate.reach == .sure ? nil : true,
+            comesLater: candidate.lacks?.lack ?? (candidate.isLow ? "it has less allowance to spare" : nil))
     }
 }
 
@@ -114,6 +115,8 @@ extension Exclusion.Reason {
         case .incomplete: "does not have all of it yet"
         case .unproven: "has not proved yet that it can be reached at its URL"
         case .unreached: "cannot be reached at its URL"
+        case .cannotAfford(let remaining) where LendingSignal.lent(remaining) == .zero:
+            "has nothing to spare for this file now"
         case .cannotAfford(let remaining): "has only \(remaining) left to send for now"
         case .alreadyTried: "was already tried for this download"
         case .onlyHTTPS: "can be reached only over https"

@@ -16,7 +16,7 @@ extension NodeSnapshot {
             sha256: route.sha256?.hexadecimal, holders: holders(route),
             trackers: overlay.catalogue.trackers(of: id).map(name), withoutCopy: withoutCopy(route),
             reports: facts.reports[id], budget: facts.budgets[id],
-            formats: formats(of: link(to: route)))
+            formats: formats(of: link(to: route)), isUntold: posting.staysAtPublisher ? true : nil)
     }
 
     /// This node's own posting of a file; nil if it offers none.

@@ -75,23 +75,26 @@ extension NodeSnapshot {
         let status = member.status?.value
         if !member.isPresent || member.hasStopped {
             view.state = .away
-        } else if route?.isSilent == true || route?.isUnreached == true {
-            (view.state, view.obstacle) = (.away, .unreached)
         } else if route?.isOutdated == true {
             view.obstacle = .outdated
         } else if let status, status.remaining.byteCount < posting.length {
             view.state = .noAllowance
         } else if let status, status.freeDisk.byteCount < posting.length {
             view.state = .noDisk
+        } else if posting.publisher == facts.id, facts.troubles.contains(where: { $0.kind == .requests }) {
+            view.obstacle = .sourceRequests
+        } else if overlay.declinesRequests(member.id) {
+            view.obstacle = .requests
+        } else if route?.isSilent == true || route?.isUnreached == true {
+            (view.state, view.obstacle) = (.away, .unreached)
         } else if let delay {
             view.obstacle = delay == .unread ? .unread : .unpayable
         } else {
             switch overlay.catalogue.refusal(of: posting.file, by: member.id) {
             case .policy: view.obstacle = .declined
             case .publisherShare:
-                // A member also says this after this node has refused it a first copy.
-                let isOwnDoing = posting.publisher == facts.id && overlay.catalogue.hasDeclinedCopies
-                view.obstacle = isOwnDoing ? .unread : .publisherShare
+                // A member also says this to trackers after this node has refused it a first copy.
+                if !overlay.catalogue.offersFirstCopy(of: posting.file) { view.obstacle = .publisherShare }
             case .noAllowance: view.state = .noAllowance
             case .noDisk: view.state = .noDisk
             // These reasons are temporary or say nothing about the member.

@@ -71,7 +71,8 @@ public struct NodeSnapshot: Sendable {
     ///   - earlier: a file of this node that is probably being posted again. Its posting supplies the defaults for
     ///     `replicas` and `audience`.
     public func estimate(
-        length: ByteCount, replicas: Int?, for audience: PermittedHolders? = nil, after earlier: FileID? = nil
+        length: ByteCount, files: Int = 1, replicas: Int?, for audience: PermittedHolders? = nil,
+        after earlier: FileID? = nil
     ) -> EstimateView {
         let posting = earlier.flatMap { overlay.catalogue.route(of: $0)?.posting }
         let audience = audience ?? posting?.audience ?? .network
@@ -82,7 +83,8 @@ public struct NodeSnapshot: Sendable {
             length: length, replicas: replicas, otherMembers: others.count(where: answers),
             copies: overflow ? .max : ByteCount(copies), share: usage.limits.share,
             remainingForReplication: usage.remaining(for: .replication), periodEnds: facts.period.ends,
-            freeDisk: facts.freeDisk, dayEnds: usage.isBoundToday(.replication) ? facts.dayEnds : nil)
+            freeDisk: facts.freeDisk, dayEnds: usage.isBoundToday(.replication) ? facts.dayEnds : nil,
+            waitsForReaders: overlay.catalogue.copiesUnread(min(length, .max / 4), inFiles: files) ? nil : true)
     }
 
     /// A node with the name from its card.

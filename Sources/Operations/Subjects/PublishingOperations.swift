@@ -14,7 +14,7 @@ public protocol PublishingOperations: Sendable {
     func claims(on file: FileID) async throws -> [ClaimView]
 
     /// Has copies of a file made now, even if nobody reads it.
-    func hastenCopies(of file: FileID) throws
+    func hastenCopies(of file: FileID) async throws
 
     /// Ends claims, and withdraws the file if none is left. Returns them once that is on disk.
     func withdraw(_ file: FileID, as request: WithdrawalRequest) async throws -> [ClaimView]
@@ -87,6 +87,7 @@ extension NodeOperations {
         var view = try await reading().known(file)
         let claims = view.file.isOwn ? try await publishing.claims(on: file) : []
         view.claims = claims.isEmpty ? nil : claims
+        if claims.contains(where: { $0.holders != nil }) { view.isUntold = nil }
         let outside = await outsideCopies(of: view.file.id)
         view.outsideCopies = outside.isEmpty ? nil : outside
         return view
@@ -94,8 +95,8 @@ extension NodeOperations {
 
     public func hastenCopies(_ request: CopyRequest) async throws -> FileDetailView {
         let view = try await details(of: FileID(typed: request.file))
-        try publishing.hastenCopies(of: view.file.id)
-        return view
+        try await publishing.hastenCopies(of: view.file.id)
+        return view.isUntold == nil ? view : try await details(of: view.file.id)
     }
 
     public func withdraw(_ question: WithdrawalRequest) async throws -> WithdrawnView {

@@ -5,14 +5,15 @@ public import Serving
 /// Explains where readers are sent.
 public protocol RouteOperations: Sendable {
     /// What a reader at this address would get. Sends nothing.
-    func why(_ file: FileID, from: IPAddress) async throws -> Explanation
+    /// - Parameter name: what the reader asks for, if it is not the file's link.
+    func why(_ file: FileID, at name: StableName?, from: IPAddress) async throws -> Explanation
     /// The place of an address according to this node's location data.
     func place(of address: IPAddress) async -> Place?
 }
 
 extension NodeOperations {
-    public func why(_ file: FileID, from address: IPAddress) async throws -> DecisionView {
-        let explanation = try await routes.why(file, from: address)
+    public func why(_ file: FileID, at name: StableName? = nil, from address: IPAddress) async throws -> DecisionView {
+        let explanation = try await routes.why(file, at: name, from: address)
         let place = await routes.place(of: address)
         let snapshot = await reading()
         var view = snapshot.decision(explanation.decision, file: file, from: address, place: place)

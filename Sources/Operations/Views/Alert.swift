@@ -19,6 +19,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case diskNotMounted
         /// The database is damaged or has lost data.
         case database
+        /// Another program keeps the database from being written.
+        case databaseLocked
         /// The allowance record cannot be written, so little or nothing is sent.
         case ledger = "account"
         /// No file descriptors are left for files and connections.
@@ -33,6 +35,10 @@ public struct Alert: Codable, Hashable, Sendable {
         case twin
         /// The allowance for answers to non-members is used up, so they get no more answers.
         case strangers
+        /// Readers have used up their part of the questions for other members' files.
+        case lookUps
+        /// The part of the share for requests between nodes is used up.
+        case requests
         /// This machine cannot handle its load.
         case overloaded
         /// This node cannot reach others.
@@ -143,6 +149,9 @@ extension Alert.Kind {
         case .diskSlow: "The disk is fast again."
         case .diskFailing: "The disk works again."
         case .database: "The database is in order again."
+        case .databaseLocked: "The database is no longer locked."
+        case .lookUps: "This node looks for other members' files again."
+        case .requests: "This node answers the requests of members again."
         case .ledger: "The allowance record can be written again."
         case .descriptors: "Files and connections can be opened again."
         case .clock: "The wall clock is reliable again."

@@ -29,6 +29,8 @@ public struct AllowanceOutlook: Codable, Equatable, Sendable {
     /// The part of what is left that the machine's other programs will probably need. Only readers of the files posted
     /// here can take it.
     public var notLent: ByteCount?
+    /// Set while the owner has paused lending: when the node lends again. Without an end, it is in the year 9999.
+    public var lendsAgainAt: WallTime?
     /// Whether a part of the machine's total is guessed or missing.
     public var isEstimate: Bool?
     /// When the owner has entered the provider's figure in this period.

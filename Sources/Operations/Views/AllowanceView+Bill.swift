@@ -29,6 +29,7 @@ extension AllowanceView {
         outlook.providerShowedAt = bill.shown?.at
         let notLent = min(usage.limits.roomForOthers(beside: used), usage.remaining)
         if notLent > .zero { outlook.notLent = notLent }
+        outlook.lendsAgainAt = usage.limits.bill.lendsAgainAt
         (outlook.period, outlook.utcOffsetSeconds) = (billing.period, billing.utcOffsetSeconds)
         outlook.usedUpAt = bill.usedUpAt(usage, terms, at: now)
         outlook.isTooEarly = bill.isTooEarly(terms)

@@ -75,6 +75,8 @@ public struct CandidateView: Codable, Equatable, Sendable {
     public var seconds: Double?
     /// True if this reader may not reach the node.
     public var isDoubtful: Bool?
+    /// Why others come first although they may be slower, worded to follow "because".
+    public var comesLater: String?
 }
 
 /// A holder that cannot serve the file, and the reason.

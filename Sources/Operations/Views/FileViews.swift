@@ -88,6 +88,8 @@ public struct FileDetailView: Codable, Equatable, Sendable {
     public var claims: [ClaimView]?
     /// At supporters and mirrors; nil if there are none.
     public var outsideCopies: [OutsideCopyView]?
+    /// True for a small file of which this node has not told its members yet, although they may hold it; otherwise nil.
+    public var isUntold: Bool?
 }
 
 /// A member that may hold the file and has no complete copy.
@@ -118,6 +120,10 @@ public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
         case unread
         /// The rest of this node's share would not pay for a copy.
         case unpayable
+        /// It has used up the part of its share that is for requests between nodes, or is overloaded.
+        case requests
+        /// This node has used up that part.
+        case sourceRequests
     }
 
     public var node: NodeReference
@@ -172,6 +178,8 @@ public struct EstimateView: Codable, Equatable, Sendable {
     /// When the daily limit is next reset. Set only if the daily limit restricts copies more than the limits of the
     /// whole period do.
     public var dayEnds: WallTime?
+    /// True if some of the files get no copies until they are read, the period ends, or their owner asks for copies.
+    public var waitsForReaders: Bool?
 
     /// Holders pass pieces on to each other, so this node sends about one copy.
     public var sentFromHere: ByteCount { replicas == 0 ? .zero : length }

@@ -4,14 +4,12 @@ public import Primitives
 public struct MirrorAmount: Sendable {
     /// Stands for the share of a mirror without a limit.
     public static let plenty = ByteCount(1 << 50)
-    /// Beyond this, those who have taken little are forgotten.
-    private static let readerLimit = 4_096
 
     public var limit: ByteCount?
     public private(set) var used: ByteCount
     /// Whether it may have sent any amount since a backup. If so, nothing remains.
     public var isUnknown = false
-    private var byReader: [UInt64: ByteCount] = [:]
+    private var byReader = HeaviestEntries<UInt64, ByteCount>(limit: 4_096)
 
     public init(limit: ByteCount?, used: ByteCount = .zero) { (self.limit, self.used) = (limit, used) }
 
@@ -20,7 +18,7 @@ public struct MirrorAmount: Sendable {
 
     /// A redirect costs its reader nothing, so a script in a loop would use up the amount within seconds.
     func hasHadItsPart(_ reader: UInt64?, ofFileWith length: ByteCount) -> Bool {
-        reader.flatMap { byReader[$0] }.map { $0 >= max(share / 10, length * 3) } == true
+        reader.flatMap { byReader.values[$0] }.map { $0 >= max(share / 10, length * 3) } == true
     }
 
     /// Returns false, and counts nothing, if less is left.
@@ -28,10 +26,7 @@ public struct MirrorAmount: Sendable {
         guard size <= remaining else { return false }
         used = min(used + size, .max / 2)
         guard limit != nil, let reader else { return true }
-        if byReader.count >= Self.readerLimit {
-            byReader = byReader.filter { [used] in $1 > used / Int64(Self.readerLimit / 2) }
-        }
-        byReader[reader, default: .zero] += size
+        byReader.change(reader, new: .zero) { $0 += size }
         return true
     }
 

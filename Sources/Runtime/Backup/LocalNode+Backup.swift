@@ -46,9 +46,19 @@ extension LocalNode {
             checksums.append(content.checksumLine(for: name))
         }
         try archive.add(Data((checksums.joined(separator: "\n") + "\n").utf8), as: Archive.checksumsName)
+        var gaps: [(file: FileID, sentence: String)] = []
         for manifest in records.offered where withFiles {
             let sound = try add(manifest, from: PieceFolder(reading: directory.filesPath), to: &archive)
-            if let gap = manifest.gap(sound) { backup.gaps.append(gap) } else { backup.fileCount += 1 }
+            if let gap = manifest.gap(sound) { gaps.append((manifest.file, gap)) } else { backup.fileCount += 1 }
+        }
+        if !gaps.isEmpty {
+            let offered = try Set(snapshot(of: directory).1.offered.map(\.file))
+            backup.gaps += gaps.filter { offered.contains($0.file) }.map(\.sentence)
+            if case let ended = gaps.count(where: { !offered.contains($0.file) }), ended > 0 {
+                backup.remarks.append(
+                    "\(HumanReadable.count(ended, "file has", "files have")) ended while the backup was made, so it has only the records."
+                )
+            }
         }
         try archive.add(identity, as: "identity.key")
         try archive.finish()

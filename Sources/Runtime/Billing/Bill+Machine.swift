@@ -50,6 +50,7 @@ extension Bill {
     func limits(_ settings: Settings, in period: Period, at now: WallTime) -> AllowanceLimits {
         var all = settings.limits
         all.bill = limits(settings.terms(for: period, at: now), at: now)
+        all.bill.lendsAgainAt = settings.lendingPause(at: now)
         return all
     }
 

@@ -38,9 +38,8 @@ final class SendingLimits: Sendable {
     {
         guard !isClockDoubted else { return min(.seconds(180), pause(until: size, usage, at: now)) }
         let (values, used) = (current, usage.spent + usage.reserved)
-        // The allowance pays for packet headers too.
         let isOfDay =
-            (usage.limits.roomToday(for: .serving, beside: used) ?? .max) < size + size / 8 + .kibibytes(4)
+            (usage.limits.roomToday(for: .serving, beside: used) ?? .max) < size.withPackets + .kibibytes(4)
             && usage.limits.roomInPeriod(for: .serving, beside: used) >= size
         guard !isOfDay else { return values.day(containing: now).retryAdvice(at: now) }
         let period = values.period(containing: now)
@@ -58,6 +57,9 @@ final class SendingLimits: Sendable {
 
 extension Settings {
     var limits: AllowanceLimits { AllowanceLimits(share: self.share, daily: self.daily, keep: self.keep) }
+
+    /// When the node lends again; nil if it lends now.
+    func lendingPause(at now: WallTime) -> WallTime? { self.lend.flatMap { now < $0 ? $0 : nil } }
 
     /// The period that contains a moment.
     func period(containing now: WallTime) -> Period {

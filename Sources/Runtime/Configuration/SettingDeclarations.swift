@@ -159,6 +159,19 @@ public struct SettingDeclarations: Sendable {
         "How much of the share is only for readers of the files posted here; the rest is lent to other members. "
             + "Default: auto, which keeps what these readers will probably take until the period ends.")
 
+    /// When the node lends again after a pause.
+    public let lend: Setting<WallTime?> = Setting(
+        "lend", example: "on",
+        .value(
+            "on|off|time", SettingValueParser.pause, or: "is neither on, off, nor a time such as 2027-01-31T18:00:00Z"),
+        change: .byCommand(
+            .limits, "Lend",
+            "Whether this node sends other members’ files: on, off, or from a time such as 2027-01-31T18:00:00Z.",
+            noun: "choice to lend"
+        ) { $0.lendingPause(at: SystemClock.wallTime).map { $0 == .latest ? "off" : $0.iso8601 } ?? "on" },
+        "Whether this node sends other members' files to readers: on, off, or the time from which it does so again, such as "
+            + "2027-01-31T18:00:00Z. Default: on.")
+
     public let daily: Setting<ByteCount?> = Setting(
         "daily", example: "500MB",
         .optional(

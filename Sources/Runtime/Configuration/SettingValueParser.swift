@@ -46,6 +46,14 @@ enum SettingValueParser {
         }
     }
 
+    /// When a pause ends: nil for `on`, and `WallTime.latest` for `off`.
+    static func pause(_ text: String) -> WallTime?? {
+        if let isOn = flag(text) ?? ["on": true, "off": false][text.lowercased()] {
+            return .some(isOn ? nil : .latest)
+        }
+        return (try? Date(text.replacing(" ", with: "T"), strategy: .iso8601)).map { WallTime($0) }
+    }
+
     /// An amount for each day: `"500MB"`, or `"500MB/day"`.
     static func dailyAmount(_ text: String) -> ByteCount? {
         let parts = text.split(separator: "/", maxSplits: 1).map { trimmed(String($0)) }

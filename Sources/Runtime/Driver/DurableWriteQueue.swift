@@ -2,6 +2,7 @@ import Allowance
 import Dispatch
 import Operations
 import Overlay
+import Primitives
 import Storage
 import Synchronization
 
@@ -22,6 +23,9 @@ final class DurableWriteQueue: Sendable {
     /// The pause after a failed write.
     static let retryDelay = DispatchTimeInterval.seconds(1)
 
+    /// Readers may be waiting for a lease, which can be saved elsewhere while another program has locked the database.
+    private static let lockPatience = Duration.milliseconds(250)
+
     private let database: Database
     private let alerts: ActiveAlerts
     /// Called with true if a lease could be saved neither in the database nor in the allowance file, and with false
@@ -41,6 +45,8 @@ final class DurableWriteQueue: Sendable {
     /// Whether the database refused the last write.
     var isRefused: Bool { state.withLock(\.isRefused) }
 
+    var reserve: LogReserve { database.reserve }
+
     /// How long the write of a lease takes lately.
     var delay: Duration { state.withLock(\.delays.usual) }
 
@@ -57,18 +63,27 @@ final class DurableWriteQueue: Sendable {
     /// - Parameter isReply: whether the closure only sends answers to other nodes. Such a closure is dropped if too
     ///   many newer answers are waiting.
     func persist(_ records: [StoredChange], isReply: Bool = false, then: (@Sendable () -> Void)?) {
-        let mustStart = state.withLock { state in
+        let (mustStart, isRefused) = state.withLock { state in
             state.waiting.append(PendingWrites.Entry(records: records, isReply: isReply, then: then))
             defer { state.isWriting = true }
-            return !state.isWriting
+            return (!state.isWriting, state.isRefused)
         }
-        if mustStart { queue.async { self.write() } }
+        if mustStart {
+            queue.async { self.write() }
+        } else if isRefused, records.contains(where: { $0.ledgerState != nil }) {
+            // A lease does not wait for the next attempt.
+            queue.async {
+                let batch = self.state.withLock { $0.isRefused ? exchange(&$0.waiting, with: PendingWrites()) : nil }
+                if let batch { self.postpone(batch) }
+            }
+        }
     }
 
     /// Runs `work` with the database on this object's queue. The calling task waits without blocking a thread.
     func perform<Value: Sendable>(_ work: @escaping @Sendable (Database) throws -> Value) async throws -> Value {
         try await queue.perform { [database, isByOwner = OwnersChange.isUnderWay, copies = CopiesAtMirrors.current] in
-            try OwnersChange.$isUnderWay.withValue(isByOwner) {
+            if isByOwner { database.reserve.makeRoom() }
+            return try OwnersChange.$isUnderWay.withValue(isByOwner) {
                 try CopiesAtMirrors.$current.withValue(copies) { try work(database) }
             }
         }
@@ -94,7 +109,7 @@ final class DurableWriteQueue: Sendable {
         while let batch = next() {
             do {
                 let (records, began) = (batch.records, clock.now)
-                try database.write(records)
+                try database.write(records, waitingAtMost: Self.lockPatience)
                 if records.contains(where: { $0.ledgerState != nil }) { onStuck(false) }
                 state.withLock { state in
                     state.isRefused = false
@@ -105,15 +120,18 @@ final class DurableWriteQueue: Sendable {
                 for entry in batch.entries { entry.then?() }
             } catch {
                 alerts.raise(error)
-                let rest = keepLedger(of: batch)
-                state.withLock { state in
-                    state.isRefused = true
-                    state.waiting.putBack(rest)
-                }
+                state.withLock { $0.isRefused = true }
+                postpone(batch)
                 queue.asyncAfter(deadline: .now() + Self.retryDelay) { self.write() }
                 return
             }
         }
+    }
+
+    /// Leaves a batch for the next attempt, which is already scheduled or about to be.
+    private func postpone(_ batch: PendingWrites) {
+        let rest = keepLedger(of: batch)
+        state.withLock { $0.waiting.putBack(rest) }
     }
 
     /// Saves the newest lease in the allowance file, since the database has refused this batch.

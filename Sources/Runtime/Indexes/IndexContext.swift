@@ -113,7 +113,9 @@ final class IndexContext: Sendable {
 
     /// - Parameter error: nil after a success.
     func report(_ error: (any Error)?, making kind: IndexPointer.Kind) {
-        let isKnown = alerts.current.contains { [.diskFull, .diskReadOnly, .diskFailing].contains($0.kind) }
+        let isKnown = alerts.current.contains {
+            [.diskFull, .diskReadOnly, .diskFailing, .databaseLocked].contains($0.kind)
+        }
         problems.withLock { problems in
             let what =
                 kind == .vault ? "keep its records current at other nodes" : "tell other nodes of its feeds and paths"

@@ -20,6 +20,8 @@ final class NameService: Service {
     private static let receiverLimit = 32
     /// How long a change may take before the operator is told.
     private static let patience = Duration.seconds(10)
+    /// Versions that readers cannot tell from the last one have this part of the vault's budget.
+    private static let budgetDivisor: Int64 = 4
     /// About what a small change costs for each member, and how many that readers cause may come at once.
     private static let lazyChanges = (cost: ByteCount(15_000), burst: 20)
 
@@ -34,6 +36,10 @@ final class NameService: Service {
         var schedule = RebuildSchedule(waitingAtMost: .seconds(2), resting: .zero ... .seconds(3))
         var pointer: IndexPointer?
         var new: [IndexBlock.ID] = []
+        /// Of what the last version gives to readers, and of the reasons for which members need another one.
+        var digest: [Int] = []
+        /// Whether a version that readers could not tell from the last one waits for the budget.
+        var isGathering = false
         /// The latest time of a version that only members have.
         var superseded = WallTime(milliseconds: 0)
         /// The count of the changes that readers have caused, as far as they are followed.
@@ -151,9 +157,11 @@ final class NameService: Service {
             progress.nextLazy = max(progress.nextLazy, start - pause * Self.lazyChanges.burst) + pause
             progress.nextLazy = max(progress.nextLazy, start + .seconds(5))
         }
+        if progress.isGathering, !progress.schedule.isOverdrawn(at: start) { progress.schedule.force() }
         guard progress.schedule.isDue(after: changes, at: start) else { return }
         do {
-            try await rebuild(&progress)
+            progress.isGathering = false
+            try await rebuild(&progress, for: receivers)
             context.report(nil, making: .names)
             progress.schedule.note(built: changes, from: start, until: worker.now)
         } catch {
@@ -162,17 +170,19 @@ final class NameService: Service {
         }
     }
 
-    private func rebuild(_ progress: inout Progress) async throws {
+    private func rebuild(_ progress: inout Progress, for receivers: Int) async throws {
         let (key, own) = (IndexPointer.Key(.names, of: context.own), context.own)
         let lineage = LineageEntry(try await catchUp.save().lineage, context.key)
         let saved = try await context.writeQueue.perform { try $0.setting(.nameSeniority) }
         let (content, names) = (try await context.library.ownNames(), context.library.names)
         let since = try await seniority(of: content, after: saved)
-        let (root, size, new) = try await building.perform { [store = context.store] in
-            try store.build(key) {
-                try content.write(since: since, into: &$0)
+        let ((root, size, new, _), read) = try await building.perform { [store = context.store] in
+            var digest = 0
+            let built = try store.build(key) {
+                digest = try content.write(since: since, into: &$0)
                 try $0.add(lineage.wireBytes, at: LineageEntry.key)
             }
+            return (built, digest)
         }
         let note = Array(name.host.lowercased().utf8)
         if let last = context.held[key], last.root == root, last.note == note, new.isEmpty,
@@ -180,9 +190,16 @@ final class NameService: Service {
         {
             return progress.pointer = last
         }
+        let digest = [read, context.losses, progress.superseded.hashValue, lineage.lineage.term.hashValue]
+        if progress.pointer != nil, digest == progress.digest {
+            guard !progress.schedule.isOverdrawn(at: worker.now) else { return progress.isGathering = true }
+            progress.schedule.charge(
+                Self.lazyChanges.cost * Int64(receivers), of: context.settings.current.share / Self.budgetDivisor,
+                couldWait: true, at: worker.now)
+        }
         progress.pointer = try await context.publish(
             .names, root: root, size: size, note: note, after: progress.superseded)
-        progress.new = new
+        (progress.new, progress.digest) = (new, digest)
         try await context.store.perform { _ in names.reload(own) }
     }
 

@@ -19,8 +19,6 @@ struct MirrorService: Service {
     let allowance: LockedAllowance
     let auditor: Auditor
     let locator: AddressLocator
-    /// Mirrors can send thousands of times this node's share.
-    let sampling = SideBudget(percent: 4)
 
     /// If receiving is billed, a check takes so many blocks besides the first and the last.
     private static let sampledBlocks = 6
@@ -87,7 +85,9 @@ struct MirrorService: Service {
 
     private func perform(_ request: MirrorRequest, at mirror: MirrorSettings, _ id: NodeID) async -> MirrorAnswer {
         let (copy, cost) = (request.copy, ByteCount(allowance.cost(ofFetching: request.size.bytes) + 1000))
-        guard ![.sample, .blockAudit].contains(request.kind) || sampling.admit(cost, of: allowance, at: roster.now)
+        guard
+            ![.sample, .blockAudit].contains(request.kind)
+                || allowance.admits(cost, for: .mirrorSamples, at: roster.now)
         else { return .inconclusive }
         let web = client(
             of: mirror, isProbe: request.kind == .probe,

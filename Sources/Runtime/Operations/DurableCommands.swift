@@ -25,7 +25,7 @@ struct DurableCommands: Sendable {
     }
 
     var slowDisk: String {
-        alerts.diskAlert?.sentence
+        (alerts.diskAlert ?? alerts.databaseAlert)?.sentence
             ?? "The disk did not write it within \(Self.diskPatience.components.seconds) seconds; check the disk, and "
             + "try again."
     }

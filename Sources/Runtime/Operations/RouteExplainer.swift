@@ -14,7 +14,7 @@ struct RouteExplainer: RouteOperations {
     let secureAddress: OwnURLs
     let mirrors: MirrorDesk
 
-    func why(_ file: FileID, from address: IPAddress) async throws -> Explanation {
+    func why(_ file: FileID, at name: StableName?, from address: IPAddress) async throws -> Explanation {
         if routing.file(file) == nil { _ = await peers.resolve(file) }
         var links: [MirrorLink] = []
         if let known = routing.file(file), let read = await mirrors.read(for: MirrorWish(for: known)) {
@@ -23,7 +23,7 @@ struct RouteExplainer: RouteOperations {
         // If this node has a certificate, the links that it prints begin with https. So the decision is explained for a
         // reader who uses HTTPS.
         return server.explain(
-            file, to: address, isSecure: secureAddress.url != nil,
+            file, at: name?.name, to: address, isSecure: secureAddress.url != nil,
             port: NodeURL(secureAddress.url ?? "")?.authority.port == 443 ? .standard : .ofOwnURL, mirrors: links)
     }
 

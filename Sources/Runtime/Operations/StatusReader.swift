@@ -113,6 +113,8 @@ struct StatusReader: StatusOperations {
 
     func usage() -> AllowanceSnapshot { allowance.usage }
 
+    func withholdsWithdrawals() async -> Bool { allowance.canPayForWithdrawal ? false : await inbox.hasMembers() }
+
     /// Repeats checks for an operator who looks at the node's status. The checks of the proxy and of this node's
     /// reachability are repeated only if they have raised an alert. The network's name is always checked again.
     func repeatFailedChecks() async {

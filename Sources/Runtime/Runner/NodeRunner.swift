@@ -174,7 +174,8 @@ struct NodeRunner {
             catalogue: FileCatalogue(
                 own: identity.nodeID, restored: files, withdrawals: restored.withdrawals,
                 owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
-                hasHolderLists: restored.hasHolderLists, policy: settings.policy, generator: generator.split()),
+                hasHolderLists: restored.hasHolderLists, sharesLinks: settings.networkName != nil,
+                policy: settings.policy, generator: generator.split()),
             ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, debts: restored.debts,
             speeds: restored.speeds,
             exchange: generator.split())

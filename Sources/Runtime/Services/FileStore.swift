@@ -323,8 +323,9 @@ final class FileStore: Sendable {
         if let error { alerts.raise(error) }
         switch error?.meaning {
         case .noRoom, .passing: return
-        case .damage where isOwn: break
-        case .damage, .failure, nil:
+        // A file that is missing or too short, as after a restore, says nothing about the disk.
+        case .damage: break
+        case .failure, nil:
             alerts.raise(
                 .diskFailing,
                 "The file \(file) cannot be read from the disk without errors; check the disk"

@@ -1,3 +1,4 @@
+import Indexes
 import Membership
 import Overlay
 import Primitives
@@ -55,12 +56,19 @@ enum PeerQueries {
 }
 
 extension Inbox {
+    /// Those that seem dead count too, since all do to a node that cannot send.
+    func hasMembers() async -> Bool {
+        await ask { $0.membership.members.contains { ![.left, .banned].contains($0.condition) } } == true
+    }
+
     /// Up to four members, chosen at random. Members that are alive come first. Members that seem dead are included:
     /// while no datagrams arrive, all members seem dead, but they can still be asked over HTTP.
-    func membersToAsk() async -> [ContactCard] {
+    /// - Parameter own: if given, the members that hold this node's vault come first, since their URLs need no new proof.
+    func membersToAsk(usualFor own: NodeID? = nil) async -> [ContactCard] {
         let members = await ask { $0.membership.members.filter { ![.left, .banned].contains($0.condition) } } ?? []
         let (present, silent) = (members.filter { $0.condition == .alive }, members.filter { $0.condition != .alive })
-        return (present.shuffled() + silent.shuffled()).prefix(4).map(\.card.value)
+        let first = own.map { own in present.sorted { $0.id.rank(forVaultOf: own) < $1.id.rank(forVaultOf: own) } }
+        return ((first ?? present.shuffled()) + silent.shuffled()).prefix(4).map(\.card.value)
     }
 
     /// Whether the overlay has the proof that the member answers at this URL.

@@ -30,6 +30,7 @@ struct PeerRequestService: EdgeBackend {
     let admitsNewcomers: Bool
     private let answers = PendingReplies<IncomingRequestID, PeerAnswer>()
     private let resolutions = PendingReplies<FileID, LookUpOutcome>()
+    private let archiveSearches = PendingReplies<FileID, [RememberedWithdrawal]>()
 
     /// How long to wait for the overlay's answer. The overlay answers at once, unless records have to be written to
     /// disk first.
@@ -42,6 +43,9 @@ struct PeerRequestService: EdgeBackend {
     /// If a look-up takes too long, the client is told to ask again after this pause. The overlay may be busy, or the
     /// trackers (the nodes that list a file's holders) may be slow.
     static let resolutionPause = Duration.seconds(2)
+
+    /// How long a reader waits for the withdrawals on disk before the trackers are asked instead.
+    private static let archivePatience = Duration.milliseconds(200)
 
     /// Longer than a node remembers that a look-up has failed.
     private static let settlingLimit = Duration.seconds(15)
@@ -113,10 +117,19 @@ struct PeerRequestService: EdgeBackend {
     }
 
     private func lookUp(_ file: FileID) async -> LookUpOutcome {
-        await resolutions.value(
+        let archived = routing.file(file) == nil ? await archivedWithdrawals(of: file) : []
+        let events: [OverlayNode.Event] =
+            (archived.isEmpty ? [] : [.file(.archived(archived))]) + [.file(.wanted(file))]
+        return await resolutions.value(
             for: file, within: Self.resolutionLimit,
             plus: { routing.file(file) == nil ? .zero : Self.slowHolderPatience },
-            start: { inbox.post(.file(.wanted(file))) }) ?? .postponed(Self.resolutionPause)
+            start: { inbox.post(events) }) ?? .postponed(Self.resolutionPause)
+    }
+
+    private func archivedWithdrawals(of file: FileID) async -> [RememberedWithdrawal] {
+        await archiveSearches.value(for: file, within: Self.archivePatience) {
+            Task { archiveSearches.fulfil(file, with: (try? await archive.withdrawals(of: [file])) ?? []) }
+        } ?? []
     }
 
     func redirecting(to holders: [NodeID], _ size: ByteCount) {

@@ -35,7 +35,7 @@ struct PeriodicTasks: Service {
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
         .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup, .links,
-        .membersWithoutHTTPS, .supporterSilent, .diskSlow, .diskNearlyFull,
+        .membersWithoutHTTPS, .supporterSilent, .diskSlow, .diskNearlyFull, .lookUps, .requests,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.
@@ -47,6 +47,7 @@ struct PeriodicTasks: Service {
     /// sent. A lease should cover about a second of sending. If a burst has made a lease too large, the review reduces
     /// the lease, since all leased bytes count as sent after a crash.
     static let reviewInterval = Duration.seconds(1)
+    private static let tidyingInterval = Duration.seconds(120)
 
     /// Sends the overlay its first events. Call this before any other service starts.
     func begin(_ parked: ParkedOverlay) {
@@ -76,7 +77,7 @@ struct PeriodicTasks: Service {
             var trusted = TrustedClock(wall: SystemClock.wallTime, at: clock.now, isPlausible: checkedClock.isPlausible)
             var savedDay: Period?
             var dropped: UInt64 = 0
-            var isFirst = true
+            var (isFirst, tidied) = (true, reviewed)
             var usage = allowance.usage
             while (try? await Task.sleep(for: min(Self.reviewInterval, next - .now))) != nil {
                 let moment = ContinuousClock.now
@@ -112,7 +113,12 @@ struct PeriodicTasks: Service {
                     Task { try? await writeQueue.perform { try checkedClock.save(in: $0) } }
                 }
                 checkDisk(isFirst: isFirst)
+                writeQueue.reserve.fill()
                 if !gate.defersDeletions { try? folder.discardRetired(at: SystemClock.wallTime) }
+                if moment - tidied >= Self.tidyingInterval {
+                    tidied = moment
+                    Task { try? await writeQueue.perform { try $0.forgetLeftovers(goneFrom: folder) } }
+                }
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)
                 Self.check(allowance, limits.current, alerts, at: SystemClock.wallTime)
@@ -120,6 +126,7 @@ struct PeriodicTasks: Service {
                 let failing = routing.failingFiles.current(at: clock.now)
                 Self.check(refused: await inbox.ask { $0.refusedFiles(failing: failing) } ?? [], alerts)
                 inbox.post(.canAnswer(allowance.canAnswerRequests))
+                await checkMessages()
                 measure(held: held)
                 clinux_release_freed_memory()
                 if exchange(&isFirst, with: false) { clinux_release_program_pages() }
@@ -202,7 +209,9 @@ struct PeriodicTasks: Service {
     private func checkDisk(isFirst: Bool) {
         do throws(StorageError) {
             try folder.probe(isDoubted: isFirst || alerts.diskAlert != nil || alerts.databaseAlert != nil)
-            for kind in [Alert.Kind.diskFull, .diskReadOnly, .diskNotMounted] { alerts.clear(kind, after: Self.quiet) }
+            for kind in [Alert.Kind.diskFull, .diskReadOnly, .diskNotMounted, .databaseLocked] {
+                alerts.clear(kind, after: Self.quiet)
+            }
             for kind in [Alert.Kind.diskFailing, .descriptors] { alerts.clear(kind, after: Self.longQuiet) }
         } catch {
             alerts.raise(error.at(settings.data))
@@ -246,13 +255,38 @@ struct PeriodicTasks: Service {
                 + "are not affected.")
     }
 
+    /// Says which of the network's work has stopped for lack of allowance.
+    private func checkMessages() async {
+        guard let lacksLookUps = await inbox.ask({ [clock] in $0.catalogue.lacksLookUps(at: clock.now) }) else {
+            return
+        }
+        alerts.update(
+            .lookUps,
+            !lacksLookUps
+                ? nil
+                : "Readers have asked for so many files that this node does not know that it now asks members about only some of "
+                    + "them, and tells the other readers to come back later. Its own files and copies are not affected; a larger share ends this."
+        )
+        let canWithdraw = allowance.canPayForWithdrawal
+        guard !allowance.canAnswerRequests || !canWithdraw, await inbox.hasMembers() else {
+            return alerts.clear(.requests, after: .seconds(30))
+        }
+        guard canWithdraw else { return alerts.raise(.requests, AdminAPI.withheldWarning) }
+        alerts.raise(
+            .requests,
+            "This node has used up the part of its share that is for requests between nodes. Until its limits are renewed, it takes no "
+                + "new copies, and its new files may get none. Readers are not affected, and withdrawals have a small reserve; a larger share ends this."
+        )
+    }
+
     /// Tells the publisher that readers of these files are turned away.
     static func check(refused files: [(name: String, delay: CopyDelay?)], _ alerts: ActiveAlerts) {
         guard let first = files.first else { return alerts.clear(.readersRefused) }
         let others = files.count > 1 ? " and \(files.count - 1) more" : ""
         let cause =
             files.allSatisfy { $0.delay == .unpayable }
-            ? "this node can pay neither for them nor for a copy at a member; raise this node's limits."
+            ? "this node can pay neither for them nor for a copy at a member; raise this node's limits, or ask "
+                + "members that have copies to lend more."
             : "this node and the members with copies have too little allowance to spare; raise this node's limits, ask "
                 + "members to lend more, or invite new ones."
         alerts.raise(

@@ -48,6 +48,8 @@ struct ReachabilityCheck: Service {
         var silence = Backoff(from: firstPause * 2)
         var blocked = Backoff(from: shortPause)
         var lookedAloneAt: Instant?
+        /// Whether the last check has found nothing wrong.
+        var isWell = false
     }
 
     func run() async throws {
@@ -101,7 +103,7 @@ struct ReachabilityCheck: Service {
     /// - Returns: how long to wait before the next check.
     private func look(_ backoffs: inout Backoffs) async -> Duration {
         guard let own = statementVerifier.card(of: node) else { return Self.firstPause }
-        let members = await inbox.membersToAsk()
+        let members = await inbox.membersToAsk(usualFor: exchange(&backoffs.isWell, with: false) ? node : nil)
         guard !members.isEmpty else {
             if backoffs.lookedAloneAt.map({ clock.now - $0 >= Self.glancePause }) ?? true {
                 backoffs.lookedAloneAt = clock.now
@@ -115,7 +117,7 @@ struct ReachabilityCheck: Service {
         }
         guard !reports.isEmpty else { return backoffs.silence.next(upTo: Self.longPause) }
         let reachability = ReachabilityReport(reports, about: own)
-        if !reachability.isBlocked { backoffs = Backoffs(silence: Backoff(from: Self.longPause)) }
+        if !reachability.isBlocked { backoffs = Backoffs(silence: Backoff(from: Self.longPause), isWell: true) }
         let next = reachability.isBlocked ? backoffs.blocked.next(upTo: Self.blockedPause) : Self.longPause
         tell(reachability, next: next)
         return next

@@ -1,3 +1,4 @@
+import Allowance
 import Edge
 import Membership
 import Overlay
@@ -22,7 +23,6 @@ final class WholeAudits: WholeAuditBackend {
     private let confined: PeerClient
     private let allowance: LockedAllowance
     private let worker = Worker()
-    private let budget = SideBudget(percent: 1)
     private let state = Mutex((jobs: [NodeID: Job](), starts: TokenBucket()))
 
     init(inbox: Inbox, client: PeerClient, card: OwnContactCard, allowance: LockedAllowance) {
@@ -53,7 +53,7 @@ final class WholeAudits: WholeAuditBackend {
                 if job.outcome != nil { state.jobs[member] = nil }
                 return WholeAudit.Answer(job.audit == audit ? job.outcome : .inconclusive)
             }
-            guard state.starts.spend(Self.rate, at: now), budget.admit(cost, of: allowance, at: now) else {
+            guard state.starts.spend(Self.rate, at: now), allowance.admits(cost, for: .wholeAudits, at: now) else {
                 return WholeAudit.Answer(.inconclusive)
             }
             state.jobs[member] = Job(audit: audit, began: now)

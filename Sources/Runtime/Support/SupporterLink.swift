@@ -57,6 +57,7 @@ struct SupporterLink {
         note(stranded: [])
         note(isMissing: false)
         let isMember = await context.choice.inbox.ask { [id] in $0.membership[id]?.isPresent == true } == true
+        if isMember { context.choice.inbox.post(.file(.broughtAlong(holder.served.sorted(), by: id))) }
         context.routing.apply(isMember ? .supporter(id, files: []) : .nodeGone(id))
         var order = SupportOrder(from: context.address(), knowing: known)
         order.isEnded = true

@@ -1,3 +1,4 @@
+import Allowance
 import Catalogue
 import Edge
 import Membership
@@ -30,7 +31,6 @@ final class TorrentService: TorrentSource {
     private let inbox: Inbox
     private let client: PeerClient
     private let allowance: LockedAllowance
-    private let budget = SideBudget(percent: 1)
     private let card: OwnContactCard
     private let port: @Sendable () -> UInt16?
     private let clock = SystemClock()
@@ -94,7 +94,7 @@ final class TorrentService: TorrentSource {
             if answers.count >= Self.answerLimit { answers = answers.filter { now < $0.value.until } }
             guard answers.count < Self.answerLimit,
                 isPostedName || otherNames.withLock({ $0.spend(Self.rateForOtherNames, at: now) }),
-                budget.admit(Self.costOfQuestion, of: allowance, at: now)
+                allowance.admits(Self.costOfQuestion, for: .torrentQuestions, at: now)
             else { return answers[question]?.holder }
             let task = Task {
                 let holder = await ask(question)

@@ -20,6 +20,8 @@ final class VaultService: Service {
     private static let watchingPause = Duration.seconds(3600)
     /// If the clock moves by this much in one pause, the machine may have been set back to a snapshot with its memory.
     private static let suspension = Duration.seconds(30)
+    /// About what it takes to give a version to one place, besides its blocks.
+    private static let offerCost = ByteCount(2000)
 
     struct Shared {
         /// The latest one that this run has made.
@@ -33,6 +35,10 @@ final class VaultService: Service {
     private struct Progress {
         var schedule = RebuildSchedule(waitingAtMost: .seconds(10), resting: .seconds(4) ... .seconds(30))
         var new: [IndexBlock.ID] = []
+        /// The size of the new blocks.
+        var added = ByteCount.zero
+        /// The `fingerprint` of the last version.
+        var urgent: Int?
         var fileNames: [String] = []
         /// The counts of changes that the vault has, and that `CatchUp` knows of.
         var changes = (built: 0, reported: 0)
@@ -61,12 +67,14 @@ final class VaultService: Service {
         settingsChanges = Mutex((catchUp.files.stamp(of: []), 0))
     }
 
-    /// Grows with each change that the vault has to get at once, whether of the records or of the settings.
-    var changeCount: Int {
+    /// Grows with each change that the vault has to get, whether of the records or of the settings.
+    var changeCount: Int { context.changes.published + settingsChangeCount }
+
+    private var settingsChangeCount: Int {
         settingsChanges.withLock { changes in
             let stamp = catchUp.files.stamp(of: [])
             if stamp != changes.stamp { changes = (stamp, changes.count + 1) }
-            return context.changes.published + changes.count
+            return changes.count
         }
     }
 
@@ -128,15 +136,28 @@ final class VaultService: Service {
             after: last?.note.bound)
         progress.spent = usage.spent.sum
         progress.mark = context.settings.current.strictestLimit.map {
-            SpendingMark(spent: usage.spent.sum, of: $0, periodEnds: ledger.period.ends, after: progress.mark)
+            SpendingMark(
+                spent: usage.spent.sum, of: $0, left: usage.limits.share - usage.spent.sum,
+                periodEnds: ledger.period.ends, after: progress.mark)
         }
         if let time = catchUp.current.time(superseding: last) { progress.superseded = max(progress.superseded, time) }
-        let changes = fingerprint(&progress, candidates, bound)
+        let urgent = fingerprint(&progress, candidates, bound)
+        let changes = urgent &+ context.changes.published &+ progress.sources.changes
+        let canWait = urgent == progress.urgent
         do {
-            if progress.schedule.isDue(after: changes, at: start) {
+            if progress.schedule.isDue(
+                after: changes, canWait: canWait, expectsMore: context.library.hasFleetingFiles, at: start)
+            {
                 progress = try await catchUp.locks.perform(for: [.vault]) { [self, progress] in
                     try await rebuild(after: progress, bound)
                 }
+                let places =
+                    min(candidates.count, VaultPlace.holderCount) + (context.settings.current.store == nil ? 0 : 1)
+                progress.urgent = urgent
+                progress.schedule.charge(
+                    (progress.added.withPackets + Self.offerCost) * Int64(places),
+                    of: usage.limits.share.monthly(every: ledger.period.ends - ledger.period.starts),
+                    couldWait: canWait, at: start)
                 progress.schedule.note(built: changes, from: start, until: worker.now)
                 context.report(nil, making: .vault)
             } else if let last, last.note.bound != bound {
@@ -154,7 +175,7 @@ final class VaultService: Service {
         }
     }
 
-    /// Differs whenever a new version is needed.
+    /// Differs whenever a new version is needed at once.
     private func fingerprint(_ progress: inout Progress, _ candidates: [Member], _ bound: SpendingBound) -> Int {
         let now = SystemClock.wallTime.milliseconds
         if progress.sources.hour != now / Self.refresh.sources {
@@ -162,7 +183,7 @@ final class VaultService: Service {
         }
         var hasher = Hasher()
         hasher.combine([
-            progress.sources.changes, changeCount, context.losses,
+            context.changes.urgent, settingsChangeCount, context.losses,
             catchUp.files.stamp(of: progress.fileNames),
         ])
         hasher.combine([now / Self.refresh.counts, bound.most.bytes, progress.superseded.milliseconds])
@@ -192,7 +213,7 @@ final class VaultService: Service {
         try await publish(built.root, built.size, note, Lineage(term: state.term, read.steps), after: last.superseded)
         var progress = last
         (progress.new, progress.schedule.wasLarge) = (built.new, built.new.count == IndexOffer.blockLimit)
-        (progress.fileNames, progress.changes.built) = (Array(content.keys), changes)
+        (progress.fileNames, progress.changes.built, progress.added) = (Array(content.keys), changes, built.added)
         return progress
     }
 

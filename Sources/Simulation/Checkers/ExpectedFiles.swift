@@ -85,14 +85,16 @@ extension VirtualNetwork {
 
     /// The nodes in `core` whose clients should get the file. The operators of these nodes do not deny the file, and
     /// the nodes have allowance left to ask other members for the file's holders. If the file is restricted to a list
-    /// of members, only the file's holders count, because other nodes do not know of it.
+    /// of members, only the file's holders count, because other nodes do not know of it. A node that has withdrawn the
+    /// file itself does not ask whether another one offers it.
     func entryNodes(to file: FileID, core: [Int]) -> [Int] {
         let postings = validPostings(of: file, core: core)
         let isRestricted = !postings.isEmpty && postings.allSatisfy { $0.audience != .network }
         return core.filter { index in
             let isInformed = nodes[index].disk.hasWhole(file) && postings.contains { $0.permits(nodes[index].id) }
+            let hasWithdrawn = nodes[index].disk.withdrawals[file]?[nodes[index].id] != nil
             return !denies(index, postings) && nodes[index].process?.publicServer.meter.canSendRequests == true
-                && (!isRestricted || isInformed)
+                && (!isRestricted && (!hasWithdrawn || postings.isEmpty) || isInformed)
         }
     }
 

@@ -1,3 +1,4 @@
+internal import Allowance
 internal import Catalogue
 internal import Membership
 internal import Overlay
@@ -21,7 +22,7 @@ extension VirtualNetwork {
         for file in Set(files).sorted() {
             // The nodes' clocks differ. So for a few minutes, the file has expired at some nodes and not at others.
             if isExpiring(file) { return (.removal, "\(file.brief) expires about now") }
-            if let sentence = missingCopies(of: file, core: core, isInUse: isInUse) { return (.replication, sentence) }
+            if let sentence = missingCopies(of: file, core: core) { return (.replication, sentence) }
             if let sentence = remains(of: file, core: core) ?? remainsAtSupporter(of: file) {
                 return (.removal, sentence)
             }
@@ -57,7 +58,7 @@ extension VirtualNetwork {
         return nil
     }
 
-    private func missingCopies(of file: FileID, core: [Int], isInUse: Bool) -> String? {
+    private func missingCopies(of file: FileID, core: [Int]) -> String? {
         let postings = validPostings(of: file, core: core)
         let holders = core.filter { nodes[$0].disk.hasWhole(file) }
         if holders.isEmpty, !checkers.copies.lost.contains(file) {
@@ -72,13 +73,9 @@ extension VirtualNetwork {
         let publishers = Set(postings.map(\.publisher))
         let copies = holders.filter { !publishers.contains(nodes[$0].id) }
         // A node may decline a copy if the node has no room, or its operator denies the file. It may also decline if
-        // the publisher's quota on the node's disk is used up. A publisher may not pay for a copy.
-        // While it has readers, what it can pay may have grown a moment ago.
-        if let publisher = nodes[index(of: postings[0].publisher)].process?.overlay.catalogue,
-            publisher.delay(ofCopying: file) != nil || isInUse && copies.isEmpty && publisher.hasDeclinedCopies
-        {
-            return nil
-        }
+        // the publisher's quota on the node's disk is used up.
+        let isElsewhere = copies.contains { nodes[$0].allowance(forFilesOf: postings[0].publisher) >= length * 2 }
+        guard isElsewhere || paysForCopy(of: length, at: index(of: postings[0].publisher)) else { return nil }
         let willing = core.filter { index in
             let node = nodes[index]
             guard !publishers.contains(node.id), postings.contains(where: { $0.permits(node.id) }),
@@ -92,6 +89,14 @@ extension VirtualNetwork {
         }
         guard copies.count < wanted, !willing.isEmpty else { return nil }
         return "\(file.brief) has \(copies.count) copies of \(wanted), and \(willing.count) nodes could take one"
+    }
+
+    /// What the manual promises even for a file without readers: copies may take a twentieth of the share, and one more a tenth.
+    private func paysForCopy(of length: ByteCount, at publisher: Int) -> Bool {
+        guard let usage = nodes[publisher].process?.publicServer.meter.usage else { return true }
+        // The node goes by its ledger, which is ahead of what it has sent.
+        let spent = max(usage.spent.replication, nodes[publisher].disk.ledger?.leased.replication ?? .zero)
+        return spent < usage.limits.share / 20 && spent + length.withPackets <= usage.limits.share / 10
     }
 
     /// All nodes in these publishers' branches. A branch shares one quota on the observer's disk.
@@ -126,9 +131,24 @@ extension VirtualNetwork {
                 max(file.postedAt, file.withdrawnAt ?? .zero) <= quiet ? id : nil
             }
             let running = nodes.indices.filter { nodes[$0].isUp && nodes[$0].isMember }
-            if let complaint = unsettled(core: running, files: files, isInUse: true) { complaints.append(complaint) }
+            var complaint = unsettled(core: running, files: files, isInUse: true)
+            if complaint?.checker == .replication, hasRenewed(within: Self.settlingTime(pulse: topology.pulse)) {
+                // The copies that have waited for new allowance get their time.
+                var later = self
+                later.run(for: Self.settlingTime(pulse: topology.pulse))
+                complaint = later.unsettled(core: running, files: files, isInUse: true)
+            }
+            if let complaint { complaints.append(complaint) }
         }
         return complaints.map { Violation(checker: $0.checker, at: now, node: nil, sentence: $0.sentence) }
+    }
+
+    /// Whether a node has begun a further period lately.
+    private func hasRenewed(within time: Duration) -> Bool {
+        nodes.contains { node in
+            guard let ledger = node.process?.overlay.ledger else { return false }
+            return ledger.periodNumber > 0 && wallTime - ledger.state.period.starts < time
+        }
     }
 }
 

@@ -297,6 +297,7 @@ extension WireWriter {
         case .archived(let withdrawals): tag(64, UInt64(withdrawals.count))
         case .wasSuspended: tag(65)
         case .copiesWanted(let files): tag(165, UInt64(files.count))
+        case .broughtAlong(let files, _): tag(166, UInt64(files.count))
         case .circles, .arriving, .moved: preconditionFailure("simulated networks do not move")
         case .wanted(let file): tag(24) { $0.write(file) }
         case .prepared(let file): tag(25) { $0.write(file) }

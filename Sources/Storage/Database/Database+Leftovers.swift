@@ -1,4 +1,5 @@
 import GRDB
+import Glibc
 public import Primitives
 
 // A file's bytes are stored before its record is written, and removed after its record is deleted. If the node is
@@ -19,6 +20,19 @@ extension Database {
     /// The files that were noted as leftovers. If the disk still has bytes of these files, the bytes can be removed.
     public func leftovers() throws(StorageError) -> Set<FileID> {
         try read { database in Set(try database.fileIDs("SELECT file FROM leftovers")) }
+    }
+
+    /// Forgets the leftovers that have bytes neither in this folder nor elsewhere.
+    public func forgetLeftovers(goneFrom folder: PieceFolder) throws(StorageError) {
+        let listed = try read {
+            try $0.fileIDs("SELECT file FROM leftovers WHERE file NOT IN (SELECT file FROM remote_files)")
+        }
+        var facts = stat()
+        let gone = listed.filter { lstat(folder.path(of: $0), &facts) != 0 && errno == ENOENT }
+        guard !gone.isEmpty else { return }
+        try transaction { database in
+            for file in gone { try database.run("DELETE FROM leftovers WHERE file = ?", [file.bytes.data]) }
+        }
     }
 
     /// Deletes the list of leftovers. Call this after the bytes of all leftovers were removed.

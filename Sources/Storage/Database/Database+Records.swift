@@ -8,10 +8,11 @@ public import Overlay
 
 extension Database {
     /// Writes the records in order. Either all or none are stored, and they are durable on return.
-    public func write(_ records: [StoredChange]) throws(StorageError) {
+    /// - Parameter limit: how long to wait for another program's lock, if less than usual.
+    public func write(_ records: [StoredChange], waitingAtMost limit: Duration? = nil) throws(StorageError) {
         guard !records.isEmpty else { return }
         var newest: LedgerBackup.Entry?
-        try transaction { database in
+        try transaction(waitingAtMost: limit) { database in
             for record in records {
                 switch record {
                 case .member(let record): try database.write(record)

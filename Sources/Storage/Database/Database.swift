@@ -12,6 +12,8 @@ public struct Database: Sendable {
     let path: String
     let queue: DatabaseQueue
     let ledgerBackup: LedgerBackup
+    public let reserve: LogReserve
+    let patience = LockPatience()
     /// Whether the database has lost its last transactions. This is checked when the database is opened, and is true if
     /// `ledgerBackup` has a newer allowance record than the database. The node then uses the record from the backup.
     /// The other data of these transactions is lost.
@@ -24,10 +26,13 @@ public struct Database: Sendable {
     /// damaged, or was written by a newer version, is refused and not changed.
     public init(at path: String) throws(StorageError) {
         self.path = path
+        reserve = LogReserve(beside: path)
         try Self.makeFile(path)
+        reserve.makeRoom()
         do {
             try Self.inspect(path)
             var configuration = Self.configuration
+            configuration.busyMode = .callback { [patience] _ in patience.waits() }
             // GRDB's own setting for WAL is not used, since it lowers `synchronous` to NORMAL: a power failure could
             // then lose a transaction that was reported as durable.
             configuration.prepareDatabase { database in
@@ -60,7 +65,7 @@ public struct Database: Sendable {
     /// The space to reserve for the write-ahead log, so that small changes can be written even if the disk is full.
     /// By default, SQLite starts the log again from the beginning after 1,000 pages (4 MiB). The other 2 MiB are for a
     /// large transaction.
-    private static let logLength = ByteCount.mebibytes(6)
+    static let logLength = ByteCount.mebibytes(6)
 
     static var configuration: Configuration {
         var configuration = Configuration()
@@ -101,7 +106,7 @@ public struct Database: Sendable {
     func readingConnection() throws(StorageError) -> DatabaseQueue {
         var configuration = Self.configuration
         configuration.prepareDatabase { database in
-            try database.execute(sql: "PRAGMA query_only = ON; PRAGMA cache_size = 64")
+            try database.execute(sql: "PRAGMA query_only = ON; PRAGMA cache_size = 64; PRAGMA temp_store = MEMORY")
             database.add(function: RowChecksum.function)
         }
         do {
@@ -112,9 +117,12 @@ public struct Database: Sendable {
     }
 
     /// Performs `body` as one transaction: all of its changes are stored or none. They are durable on return.
-    func transaction<Value>(_ body: (GRDB.Database) throws -> Value) throws(StorageError) -> Value {
+    /// - Parameter limit: how long to wait for another program's lock, if not for `patienceSeconds`.
+    func transaction<Value>(waitingAtMost limit: Duration? = nil, _ body: (GRDB.Database) throws -> Value)
+        throws(StorageError) -> Value
+    {
         do {
-            return try perform(.immediate, body)
+            return try perform(.immediate, waitingAtMost: limit, body)
         } catch {
             throw StorageError(error, path: path)
         }
@@ -138,16 +146,22 @@ public struct Database: Sendable {
     }
 
     /// Begins a transaction, or joins the one that the caller is in.
-    private func perform<Value>(_ kind: GRDB.Database.TransactionKind, _ body: (GRDB.Database) throws -> Value) throws
+    private func perform<Value>(
+        _ kind: GRDB.Database.TransactionKind, waitingAtMost limit: Duration? = nil,
+        _ body: (GRDB.Database) throws -> Value
+    ) throws
         -> Value
     {
         try queue.unsafeReentrantWrite { database in
             guard !database.isInsideTransaction else { return try body(database) }
             var value: Value?
-            try database.inTransaction(kind) {
-                value = try body(database)
-                return .commit
+            func run() throws {
+                try database.inTransaction(kind) {
+                    value = try body(database)
+                    return .commit
+                }
             }
+            if kind == .deferred { try run() } else { try patience.perform(waitingAtMost: limit, run) }
             guard let value else { preconditionFailure("a committed transaction has run") }
             return value
         }

@@ -47,9 +47,10 @@ final class OpenFile: Sendable {
         guard code == 0 else { throw StorageError(code: code, path: path) }
     }
 
-    /// Tries to reserve disk space for the first `length` bytes, without changing the file's length.
-    func reserveAhead(_ length: ByteCount) {
-        clinux_reserve_ahead(descriptor, length.bytes)
+    /// Reserves disk space for the first `length` bytes, without changing the file's length. Not all file systems can.
+    func reserveAhead(_ length: ByteCount) throws(StorageError) {
+        let code = clinux_reserve_ahead(descriptor, length.bytes)
+        guard code == 0 else { throw StorageError(code: code, path: path) }
     }
 
     func truncate(to length: ByteCount) throws(StorageError) {

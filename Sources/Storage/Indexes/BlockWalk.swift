@@ -67,6 +67,10 @@ extension GRDB.Database {
         try run("UPDATE indexes SET size = size + ? WHERE number = ?", [bytes.count + IndexStore.overhead, owner])
     }
 
+    func size(of owner: Int64) throws -> ByteCount {
+        ByteCount(try Int64.fetchOne(self, sql: "SELECT size FROM indexes WHERE number = ?", arguments: [owner]) ?? 0)
+    }
+
     /// The blocks that are whole.
     func ids(of owner: Int64) throws -> Set<IndexBlock.ID> {
         try ids("SELECT id FROM blocks WHERE owner = ? AND is_whole", owner)

@@ -24,23 +24,29 @@ public struct VaultRecords: Sendable {
             try builder.add(bytes, at: Array("f\(name)".utf8))
         }
         try builder.add(Array((Schema.migrator.migrations.last ?? "").utf8), at: Array("m".utf8))
-        var hasher = SHA256()
+        var (hasher, alone) = (SHA256(), WireWriter())
+        alone.write(shortList: [PermittedHolders.named([own])])
         hasher.update(data: files["node.yaml"] ?? [])
         let steps = try database.readingConnection().read { database in
             hasher.update(data: try Data.fetchOne(database, sql: "SELECT founder FROM network") ?? Data())
             for table in VaultTable.all {
-                let rows = table.rows.replacing(":today", with: "\(now.milliseconds / 86_400_000)").replacing(
-                    ":own", with: own.bytes.data.sql)
-                let query = try database.makeStatement(
-                    sql: "SELECT *, \(table.watched) FROM \(table.name) row WHERE \(rows) ORDER BY \(table.order)")
+                let queries = try table.queries.map {
+                    try database.makeStatement(
+                        sql: $0.replacing(":today", with: "\(now.milliseconds / 86_400_000)").replacing(
+                            ":own", with: own.bytes.data.sql
+                        ).replacing(":alone", with: Data(alone.bytes).sql))
+                }
                 try builder.add(
-                    Array(query.columnNames.dropLast().joined(separator: ",").utf8), at: Array("t\(table.name)".utf8))
-                let keys = table.order.split(separator: ", ").compactMap { query.index(ofColumn: String($0)) }
-                let cursor = try Row.fetchCursor(query)
-                while let row = try cursor.next() {
-                    let (value, digest) = row.encoded(withKeys: keys)
-                    try builder.add(value, at: [UInt8(ascii: "r")] + digest.wireBytes)
-                    if row[row.count - 1] { hasher.update(data: value) }
+                    Array(queries[0].columnNames.dropLast().joined(separator: ",").utf8),
+                    at: Array("t\(table.name)".utf8))
+                let keys = table.order.split(separator: ", ").compactMap { queries[0].index(ofColumn: String($0)) }
+                for query in queries {
+                    let cursor = try Row.fetchCursor(query)
+                    while let row = try cursor.next() {
+                        let (value, digest) = row.encoded(withKeys: keys)
+                        try builder.add(value, at: [UInt8(ascii: "r")] + digest.wireBytes)
+                        if row[row.count - 1] { hasher.update(data: value) }
+                    }
                 }
             }
             return try database.steps()
@@ -101,13 +107,17 @@ extension Database {
                 SELECT file FROM main.holdings WHERE is_own AND file IN (SELECT file FROM main.claims)
                     AND file NOT IN (SELECT file FROM newer.holdings)
                 """
-            let withdrawn = Set(
+            let needless = Set(
                 try database.fileIDs(
-                    "SELECT file FROM newer.withdrawals UNION SELECT file FROM newer.archived_withdrawals"))
+                    """
+                    SELECT file FROM newer.withdrawals UNION SELECT file FROM newer.archived_withdrawals
+                    UNION SELECT file FROM main.holdings row WHERE \(VaultTable.isOnlyAtSources)
+                    """))
             for file in try database.fileIDs(ended) {
+                let isNeedless = try needless.contains(file) || database.isFleeting(file)
                 try database.write(.removed(file))
                 // Bytes that the newer records know nothing of are set aside, and not deleted.
-                if !withdrawn.contains(file) {
+                if !isNeedless {
                     try database.run("DELETE FROM main.leftovers WHERE file = ?", [file.bytes.data])
                 }
             }
@@ -141,6 +151,18 @@ extension Database {
 }
 
 extension GRDB.Database {
+    /// Whether members were not told of a file only because it was about to be replaced. No vault has its withdrawal.
+    fileprivate func isFleeting(_ file: FileID) throws -> Bool {
+        let sql = """
+            SELECT manifest FROM main.holdings h
+            WHERE file = ? AND NOT EXISTS (SELECT 1 FROM main.claims WHERE file = h.file AND list NOT NULL)
+            """
+        let manifest: Manifest? = try Row.fetchOne(cachedStatement(sql: sql), arguments: [file.bytes.data]).flatMap {
+            try? $0.value(at: 0)
+        }
+        return manifest?.posting.staysAtPublisher == true
+    }
+
     /// Records that no piece of a file is here yet. A holding without such a record counts as damaged.
     fileprivate func addMissingProgress() throws {
         try execute(

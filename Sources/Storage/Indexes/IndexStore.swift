@@ -105,16 +105,18 @@ public final class IndexStore: Sendable {
     // MARK: Writing
 
     /// Writes the blocks of a version of this node's own index. `adopt` makes it the current one.
-    /// - Returns: also the first of the blocks that are new.
+    /// - Returns: also the first of the blocks that are new, and the size of all of these.
     public func build(
         _ key: IndexPointer.Key, sealedWith seal: RecoveryKey? = nil, _ fill: (inout IndexBuilder) throws -> Void
-    ) throws -> (root: IndexBlock.ID, size: ByteCount, new: [IndexBlock.ID]) {
+    ) throws -> (root: IndexBlock.ID, size: ByteCount, new: [IndexBlock.ID], added: ByteCount) {
         let (number, known) = try transaction { database in
             let number = try database.madeIndex(key).number
             return (number, try database.ids(of: number))
         }
         var (batch, batchSize, new) = ([(id: IndexBlock.ID, level: Int, bytes: [UInt8])](), 0, [IndexBlock.ID]())
+        var added = ByteCount.zero
         func flush() throws {
+            added += ByteCount(batchSize)
             try transaction { database in
                 for block in batch { try database.add(block.bytes, as: block.id, level: block.level, true, to: number) }
             }
@@ -130,7 +132,7 @@ public final class IndexStore: Sendable {
         try fill(&builder)
         let (root, size) = try builder.finish()
         try flush()
-        return (root, ByteCount(size), new)
+        return (root, ByteCount(size), new, added)
     }
 
     /// Stores those of the blocks that belong to a member's version. Once all are here, it is kept as `KeptVersions` says.
@@ -157,8 +159,10 @@ public final class IndexStore: Sendable {
                     return offered == nil ? .superseded(by: before.current) : .diverged(held)
                 }
             }
-            let after = try database.index(pointer.key)?.versions?.adding(pointer, at: now) ?? KeptVersions(pointer)
-            try database.keep(after, in: owner)
+            var after = try database.index(pointer.key)?.versions?.adding(pointer, at: now) ?? KeptVersions(pointer)
+            repeat {
+                try database.keep(after, in: owner)
+            } while try after.dropEarlier(ifTaking: database.size(of: owner), at: now)
             return after.receipt(for: pointer)
         }
     }

@@ -80,19 +80,22 @@ extension Database {
         try transaction { database in
             let version = try database.treeVersion(of: account) + 1
             try database.run("INSERT OR REPLACE INTO trees VALUES (?, ?)", [account, version])
-            for var file in old {
+            let latest = try database.cachedStatement(
+                sql: "SELECT max(modified) FROM tree_files WHERE account = ? AND path = ?")
+            let earlier = try new.map { try Int64.fetchOne(latest, arguments: [account, $0.path]) ?? 0 }
+            for file in old {
                 // An older file must not outlast this one, or the path would lead to it again.
                 try database.shortenKeeping(to: keptUntil, of: account, where: "path = ?", [file.path])
                 try database.run(
                     "DELETE FROM tree_files WHERE account = ? AND path = ? AND ended = 0", [account, file.path])
-                (file.versions, file.keptUntil) = (min(file.versions.lowerBound, version)..<version, keptUntil)
+            }
+            for (var file, earlier) in zip(new, earlier) {
+                (file.versions, file.modified) = (version..<Int.max, max(now.milliseconds / 1000, earlier + 1))
                 try database.write(file, of: account)
             }
-            let latest = try database.cachedStatement(
-                sql: "SELECT max(modified) FROM tree_files WHERE account = ? AND path = ?")
-            for var file in new {
-                let earlier = try Int64.fetchOne(latest, arguments: [account, file.path]) ?? 0
-                (file.versions, file.modified) = (version..<Int.max, max(now.milliseconds / 1000, earlier + 1))
+            // These come last, so that `VaultTable.urgent` can tell a deleted path from a replaced one.
+            for var file in old {
+                (file.versions, file.keptUntil) = (min(file.versions.lowerBound, version)..<version, keptUntil)
                 try database.write(file, of: account)
             }
         }

@@ -62,6 +62,14 @@ public final class StatementVerifier: Sendable {
 
     public func card(of id: NodeID) -> ContactCard? { state.withLock { $0.cards[id] } }
 
+    /// The addresses on the cards of the members that are not banned, in no order.
+    public var memberAddresses: [IPAddress] {
+        state.withLock { state in
+            state.cards.values.lazy.filter { [bans = state.bans] in bans[$0.nodeID] == nil }.flatMap(\.endpoints).map(
+                \.address)
+        }
+    }
+
     /// The admitted node with this short id.
     public func nodeID(of id: ShortID) -> NodeID? { state.withLock { $0.store.names[id] } }
 

@@ -60,14 +60,12 @@ private final class NameServerZone: Sendable {
     /// answer. The limit protects other hosts, which would receive the answers to questions with a forged source
     /// address.
     private static let rate = TokenRate(burst: 200, every: .milliseconds(10))
-    private static let sharePercent: Int64 = 2
 
     private let name: String
     private let allowance: LockedAllowance
     private let current: @Sendable () -> [IPAddress]
     private let servers: @Sendable () -> [String]
     private let bucket = Mutex(TokenBucket())
-    private let budget = SideBudget(percent: sharePercent)
     private let connectionCount = Atomic<Int>(0)
 
     init(
@@ -103,7 +101,7 @@ private final class NameServerZone: Sendable {
     /// Answers are paid like redirects. Anybody can ask for them, so they have a budget of their own, which is refilled
     /// evenly over the month.
     private func pay(_ size: ByteCount, at now: Instant) -> Bool {
-        budget.admit(size, of: allowance, at: now) && allowance.spend(size, for: .answers)
+        allowance.admits(size, for: .nameServer, at: now) && allowance.spend(size, for: .answers)
     }
 }
 

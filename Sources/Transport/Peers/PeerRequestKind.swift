@@ -22,7 +22,8 @@ public enum PeerRequestKind: String, CaseIterable, Sendable {
 
     public var rules: PeerRequestRules {
         switch self {
-        case .lookup, .offer, .manifest, .pieces, .confirm, .demand, .compare, .batch, .audit: .usual
+        case .lookup: .init(from: .members, paid: .overlay, answerPaid: .answers, proof: .byCaller)
+        case .offer, .manifest, .pieces, .confirm, .demand, .compare, .batch, .audit: .usual
         case .announce: .init(from: .members, paid: .overlay, proof: .byCaller, ifExhausted: .read)
         case .introduce: .init(from: .newMembers, paid: .overlay, proof: .byCaller)
         // Without a proof, a member sends neither readers nor withdrawals. It costs little more than a refusal.

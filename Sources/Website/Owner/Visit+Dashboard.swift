@@ -70,7 +70,9 @@ extension Visit {
         ]
         let kept = (
             (allowance.kept ?? .zero).shown,
-            "kept for your own readers; \((allowance.lendable ?? .zero).shown) can be lent"
+            "kept for your own readers; "
+                + (allowance.outlook?.lendsAgainAt == nil
+                    ? "\((allowance.lendable ?? .zero).shown) can be lent" : "you have paused lending")
         )
         let plots = TrafficPlots(
             allowance, samples: site.library.records.trafficSamples(until: allowance),

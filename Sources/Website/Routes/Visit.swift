@@ -57,7 +57,7 @@ struct Visit {
         if user != nil {
             page.navigation = navigation
             page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
-            if let remark = site.mirrorRemarks.withLock({ $0.removeValue(forKey: account.name) }) {
+            if let remark = site.remarks.withLock({ $0.removeValue(forKey: account.name) }) {
                 page.notice = "\(markup: page.notice) \(remark)"
             }
             if site.library.gate.isOverruled {

@@ -53,6 +53,12 @@ extension Website {
                 try await OwnersChange.perform(if: isChange) { try await respond(to: visit, at: route) }
             }
             response = remark.map { tell(visit.user, ofMirrors: $0, after: answer) } ?? answer
+            if isChange, let user = visit.user, user.session != nil,
+                await (try? node.operations)?.status.withholdsWithdrawals() == true
+            {
+                let both = [remark, AdminAPI.withheldWarning].compactMap(\.self).joined(separator: " ")
+                remarks.withLock { $0[user.account.name] = both }
+            }
         }
 
         if route.path.hasSuffix(":secret") || request.file?.id.isPrivate == true {
@@ -107,7 +113,7 @@ extension Website {
 
     /// A person reads the remark on the next page, and a program gets it with the response.
     private func tell(_ user: Visit.User?, ofMirrors remark: String, after answer: WebResponse) -> WebResponse {
-        if let user, user.session != nil { mirrorRemarks.withLock { $0[user.account.name] = remark } }
+        if let user, user.session != nil { remarks.withLock { $0[user.account.name] = remark } }
         var response =
             answer.status == .noContent
             ? WebResponse(

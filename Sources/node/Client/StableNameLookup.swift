@@ -36,8 +36,11 @@ enum StableNameLookup {
                 "The server \(node.printable) cannot send “\(name.description.excerpt)” now; try again later.")
         }
         let fields = answer.head.fields
-        // A file of a tree or a source is sent or redirected at its path.
-        if let file = fields.value(of: "etag").flatMap({ FileID($0.filter { $0 != "\"" }) }) {
+        // A file of a tree or a source is sent or redirected at its path. A source's tag is not the file's ID.
+        if let tag = fields.value(of: "etag").flatMap({ FileID($0.filter { $0 != "\"" }) }) {
+            let stated = fields.value(of: "potluck-file").flatMap { FileID($0) }
+            let file =
+                stated ?? fields.value(of: "location").flatMap { FileLink($0) ?? FileLink(node + $0) }?.file ?? tag
             guard answer.status == 302 || fields.value(of: "repr-digest") != nil else {
                 throw CommandError(
                     "The node has not hashed “\(name.description.excerpt)” yet; download it once with curl or a browser."

@@ -32,6 +32,7 @@ extension AllowanceCommand {
         if let kept = view.kept, let lendable = view.lendable, !view.isUnlimited {
             sheet.append("Kept", "\(kept) for readers of the files posted here; \(lendable) can be lent")
         }
+        lending(view.outlook, in: &sheet)
         bill(view, in: &sheet)
         if let forecast = view.reassurance { sheet.append("Forecast", forecast) }
         limits(view.today, view.rateBitsPerSecond, in: &sheet)
@@ -60,6 +61,13 @@ extension AllowanceCommand {
             sheet.append("Provider", "its figure was entered on \(HumanReadable.time(moment))")
         }
         if view.accrues == true { sheet.append("Granted", "hour by hour; \(parts.notGranted) more can be used later") }
+    }
+
+    /// Adds a line while lending is paused.
+    static func lending(_ outlook: AllowanceOutlook?, in sheet: inout FactSheet) {
+        guard let end = outlook?.lendsAgainAt else { return }
+        let until = end == .latest ? "" : " until \(HumanReadable.time(end))"
+        sheet.append("Lending", "off\(until); `\(program) allowance --lend on` ends the pause")
     }
 
     /// Adds the daily limit and the speed limit, if there are any.

@@ -32,6 +32,14 @@ struct AllowanceCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How much to keep for your own files, such as 2GB, 0, or auto.", valueName: "bytes"))
     var keep: String?
 
+    @Option(help: ArgumentHelp("Whether to send other members' files to readers.", valueName: "on|off"))
+    var lend: String?
+
+    @Option(
+        name: .customLong("for"),
+        help: ArgumentHelp("With --lend off: lend again after a time such as 12h or 7d.", valueName: "time"))
+    var pause: String?
+
     @Option(help: ArgumentHelp("A new daily limit, such as 5GB, or unlimited.", valueName: "bytes"))
     var daily: String?
 
@@ -85,13 +93,23 @@ struct AllowanceCommand: AsyncParsableCommand {
             "allowance": allowance, "share": share, "keep": keep, "daily": daily, "rate": rate,
             "periodStarts": periodStarts, "timeZone": timeZone,
             "counts": counts, "accrues": accrues, "interface": interface, "spent": spent,
-            "providerShows": providerShows,
+            "providerShows": providerShows, "lend": pauseEnd?.iso8601 ?? lend,
         ].compactMapValues(\.self)
+    }
+
+    private var pauseEnd: WallTime? {
+        let now = WallTime(milliseconds: Int64(Date.now.timeIntervalSince1970) * 1000)
+        return pause.flatMap { ExpiryParser.time(in: $0, after: now) }.flatMap { $0 > now ? $0 : nil }
     }
 
     func validate() throws {
         if let by, by != "reader", ExchangeView.Grouping(rawValue: by) == nil {
             throw ValidationError("--by takes member, file, day or reader.")
+        }
+        if pause != nil, lend?.lowercased() != "off" { throw ValidationError("--for needs --lend off.") }
+        if let pause, pauseEnd == nil {
+            throw ValidationError(
+                "“\(pause.printable)” is not a length of time; write for example --for 12h or --for 7d.")
         }
         if by != nil, !changes.isEmpty {
             throw ValidationError("--by only shows figures; change limits with a command of its own.")

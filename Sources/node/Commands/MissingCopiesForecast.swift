@@ -63,8 +63,10 @@ enum MissingCopiesForecast: Equatable {
         let unreachable = "others cannot reach this node at its URL (`\(program) status\(option)` says what to do)"
         let unread =
             "it when it has readers, or with what is left at the end of the period, since copies have taken their part of "
-            + "this node's share (`\(program) post\(option) --wait` copies it now)"
+            + "this node's share (to copy it now, post it again with --wait)"
         let unpayable = "it, since the rest of this node's share would not pay for a copy"
+        let unasked =
+            ", since this node has nothing left for requests between nodes (after a restart, it may not know of all copies)"
         let reasons: [(isMeant: (MemberWithoutCopyView) -> Bool, one: String, many: String)] = [
             (
                 { $0.obstacle == .sourceUnreached }, "cannot fetch it from here: \(unreachable)",
@@ -86,10 +88,15 @@ enum MissingCopiesForecast: Equatable {
             ),
             ({ $0.obstacle == .unread }, "gets \(unread)", "get \(unread)"),
             ({ $0.obstacle == .unpayable }, "cannot get \(unpayable)", "cannot get \(unpayable)"),
+            (
+                { $0.obstacle == .requests }, "has nothing left for requests between nodes, or is overloaded",
+                "have nothing left for requests between nodes, or are overloaded"
+            ),
+            ({ $0.obstacle == .sourceRequests }, "cannot be asked\(unasked)", "cannot be asked\(unasked)"),
             ({ $0.obstacle == nil && $0.state == .away }, "does not answer", "do not answer"),
             (
-                { $0.state == .noAllowance }, "has too little of its allowance left",
-                "have too little of their allowance left"
+                { $0.state == .noAllowance }, "has too little allowance to lend",
+                "have too little allowance to lend"
             ),
             (
                 { $0.state == .noDisk }, "has too little room on its disk, or a faulty disk",

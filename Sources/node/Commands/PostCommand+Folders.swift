@@ -61,7 +61,10 @@ extension PostCommand {
         for id in files where wait {
             let detail: FileDetailView = try await daemon.ask("\(AdminAPI.Path.files)/\(id)")
             let file = detail.file
-            guard file.replicas < (replicas ?? min(file.replicasWanted, file.replicasPossible ?? .max)) else {
+            guard
+                detail.isUntold == true
+                    || file.replicas < (replicas ?? min(file.replicasWanted, file.replicasPossible ?? .max))
+            else {
                 continue
             }
             try await ReplicationWaiter(

@@ -23,6 +23,10 @@ extension PostCommand {
                 "Only \(estimate.remainingForReplication) is left for copies until "
                     + "\(HumanReadable.time(estimate.dayEnds ?? estimate.periodEnds)), so some copies will have to wait."
             )
+        } else if estimate.waitsForReaders == true, !mayHaveCopies {
+            lines.append(
+                "That is more than this node spends on files without readers, so some copies wait for readers or for the "
+                    + "end of the period; with --wait, they are made now.")
         }
         if estimate.otherMembers < estimate.replicas {
             lines.append(

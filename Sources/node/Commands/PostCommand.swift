@@ -328,7 +328,9 @@ struct PostCommand: AsyncParsableCommand {
     func estimate(lengths: [ByteCount], _ parameters: [String: String], _ daemon: DaemonClient) async throws
         -> EstimateView
     {
-        let parameters = parameters.merging(["length": "\(lengths.reduce(.zero, +).bytes)"]) { $1 }
+        let parameters = parameters.merging([
+            "length": "\(lengths.reduce(.zero, +).bytes)", "files": "\(max(1, lengths.count))",
+        ]) { $1 }
         let estimate: EstimateView = try await daemon.ask(AdminAPI.Path.estimate, parameters)
         if estimate.fitsDisk { return estimate }
         if try await daemon.mayHave(enoughOf: lengths, toFit: estimate.freeDisk) { return estimate }
@@ -358,7 +360,8 @@ struct PostCommand: AsyncParsableCommand {
             let isLinked = detail?.claims?.contains { $0.kind == .link && $0.account == nil } ?? true
             parameters["earlier"] = isLinked ? "\(earlier.id)" : nil
         }
-        let estimate = try await estimate(lengths: sources.map(\.length), parameters, daemon)
+        var estimate = try await estimate(lengths: sources.map(\.length), parameters, daemon)
+        if wait || replicas != nil { estimate.waitsForReaders = nil }
         let what = sources.count == 1 ? "“\(sources[0].name)”" : "\(sources.count) files"
         let copiedLengths = Set(known.filter { $0.replicas > 0 }.map(\.length))
         let mayHaveCopies = sources.contains { copiedLengths.contains($0.length) }

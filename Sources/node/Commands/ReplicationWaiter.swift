@@ -29,7 +29,9 @@ struct ReplicationWaiter {
     }
 
     func wait() async throws {
-        let wanted = file.replicasWanted
+        // A file that is replaced often wants its copies only once somebody waits for them.
+        let first: FileDetailView = try await daemon.tell(AdminAPI.Path.copies, CopyRequest(file: "\(file.id)"))
+        let wanted = first.file.replicasWanted
         guard wanted > 0 else { return }
         let display = ProgressDisplay(
             "Copies of \(file.name)", total: file.length * Int64(wanted), unit: .complete(0, of: wanted))

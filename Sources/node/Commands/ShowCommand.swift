@@ -62,6 +62,11 @@ struct ShowCommand: AsyncParsableCommand {
     /// Says how many copies there are, and when more will be made.
     static func copies(_ detail: FileDetailView, option: String = "") -> String {
         let file = detail.file
+        guard detail.isUntold == nil else {
+            return detail.claims?.allSatisfy { $0.kind == .source } == true
+                ? "none; members learn of a source's small file only when this node cannot afford its readers"
+                : "none; this small file is replaced often, so members learn of it only when it has lasted five minutes"
+        }
         let returning = MissingCopiesForecast.returning(detail).map { "; \($0)" } ?? ""
         let outside = (detail.outsideCopies ?? []).count { $0.state == .complete }
         let copies =

@@ -121,6 +121,7 @@ struct StatusCommand: AsyncParsableCommand {
             status.remaining, of: status.share, used: status.used, today: status.today, parts: status.outlook?.parts)
         let end = status.today.flatMap { $0.isBinding ? $0.ends : nil } ?? status.periodEnds
         sheet.append("Left", "\(left), until \(HumanReadable.time(end))")
+        AllowanceCommand.lending(status.outlook, in: &sheet)
         if let forecast = status.reassurance { sheet.append("Forecast", forecast) }
         AllowanceCommand.limits(status.today, status.rateBitsPerSecond, in: &sheet)
         if let line = status.line { sheet.append("Speed", line.speed?.shown ?? "not measured yet") }

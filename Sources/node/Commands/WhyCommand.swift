@@ -13,8 +13,8 @@ struct WhyCommand: AsyncParsableCommand {
               \(program) why holiday.mp4 --from 198.51.100.7
 
             A reader is sent to the node at which the download will end first. Among nodes that are about equally fast, \
-            the nearest is chosen; if several of them are in one place, any may be. A publisher whose allowance runs low comes \
-            last while another has plenty, and this node sends small files itself.
+            the nearest is chosen; if several of them are in one place, any may be. A node whose allowance will not last \
+            counts as slower, and this node sends small files itself.
 
             TIME is how long the download is likely to take for a reader with a fast line; it counts as longer at a node \
             that often vanishes. SPEED is how fast the node can send; “≥” means that nothing has filled its line yet, and \
@@ -40,8 +40,14 @@ struct WhyCommand: AsyncParsableCommand {
             throw CommandError(
                 "“\(from.printable)” is not an IP address; give one such as 192.0.2.7 or 2001:db8::7 with --from.")
         }
-        let file = try await file.id(at: commonOptions.data.daemon())
-        let parameters = ["file": file.description, "from": address.description]
+        let daemon = try commonOptions.data.daemon()
+        var parameters = try await ["file": file.id(at: daemon).description, "from": address.description]
+        if FileLink.file(in: file.text) == nil {
+            // A path on this machine looks like a stable name too.
+            let isStable = await StableNameLookup.file(named: file.text, at: daemon) != nil
+            let name = StableName(link: file.text) ?? (isStable ? try? StableName(checking: file.text) : nil)
+            parameters["name"] = name?.description
+        }
         let option = try commonOptions.data.option()
         try await commonOptions.show(AdminAPI.Path.why, parameters) { (decision: DecisionView) in
             for line in Self.lines(decision, width: Terminal.resultWidth, option: option) { Terminal.print(line) }
@@ -57,10 +63,19 @@ struct WhyCommand: AsyncParsableCommand {
             let names = HumanReadable.list(equals.map(\.shown))
             lines.append("\(names) are equally good; \(equals.count == 2 ? "either" : "any") may be chosen.")
         }
-        if case let names = decision.candidates.filter({ $0.isDoubtful == true }).map(\.node.shown), !names.isEmpty {
+        if case let names = decision.candidates.dropFirst().filter({ $0.isDoubtful == true }).map(\.node.shown),
+            !names.isEmpty
+        {
             lines.append(
                 "This reader may not reach \(HumanReadable.names(names)), so other nodes come first; `\(program) status` says why."
             )
+        }
+        if let first = decision.candidates.first, first.isDoubtful == true {
+            lines.append(
+                "This reader may not reach \(first.node.shown), but no other node has room and allowance for it.")
+        }
+        lines += decision.candidates.filter { $0.isDoubtful != true }.compactMap { candidate in
+            candidate.comesLater.map { "\(candidate.node.shown) comes later, because \($0)." }
         }
         if let sentence = nearerButSlower(decision.candidates) { lines.append(sentence) }
         if let end = decision.refusedHereUntil {

@@ -81,7 +81,10 @@ struct AcceptanceTests {
         holding.pieces.insert(3..<4)
         let completed = bench.tell(.completed(file, sha256: manifest.posting.sha256))
         let draft = HolderAnnouncement(file: file, holder: own, version: version + 1000, state: .complete)
-        let route = FileRoute(posting: manifest.posting, holders: [], own: .complete, sha256: manifest.posting.sha256)
+        // No tracker has named the holders yet, and readers whom this node cannot afford need one.
+        let holders = [FileRoute.Holder(id: origin, isComplete: true)]
+        let route = FileRoute(
+            posting: manifest.posting, holders: holders, own: .complete, sha256: manifest.posting.sha256)
         #expect(
             completed == [
                 .persist(

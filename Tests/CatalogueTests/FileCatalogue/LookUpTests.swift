@@ -69,6 +69,36 @@ struct LookUpTests {
         #expect(busy.tell(.wanted(files[2])) == [.resolved(files[2], .postponed(FileCatalogue.Constants.lookUpPause))])
     }
 
+    @Test(arguments: [false, true])
+    func `is not needed for a file that this node has withdrawn, unless the links of others lead here`(
+        sharesLinks: Bool
+    ) {
+        let withdrawal = RememberedWithdrawal(.believed(manifest.posting.withdrawal), isEffective: true)
+        var bench = CatalogueHarness(
+            own: origin, members: (0..<5).map { Sample.facts(Sample.node($0)) }, withdrawals: [withdrawal],
+            sharesLinks: sharesLinks)
+        let told = bench.tell(.wanted(manifest.file))
+        #expect(told.calls.map(\.request) == (sharesLinks ? [.lookUp(manifest.file)] : []))
+        #expect(sharesLinks || told == [.routeEnding(manifest.file, .withdrawn), .resolved(manifest.file, .settled)])
+    }
+
+    @Test
+    func `waits when readers have had a hundredth of the share at once, even if all have found their files`() {
+        var bench = bench()
+        bench.tell(.capacity(replication: .gigabytes(4), freeDisk: .gigabytes(4), monthlyShare: .megabytes(150)))
+        func isAsked(_ seed: UInt64) -> Bool {
+            let other = Sample.manifest(length: .mebibytes(1), publisher: origin, seed: seed)
+            guard let call = bench.tell(.wanted(other.file)).calls.first else { return false }
+            bench.tell(.answered(call.id, .believed(.found([other.posting], []))))
+            return true
+        }
+        #expect((1...1100).count(where: isAsked) == 1000)
+        #expect(bench.catalogue.lacksLookUps(at: bench.now))
+        bench.wait(.seconds(86_400))
+        #expect(!bench.catalogue.lacksLookUps(at: bench.now))
+        #expect((2001...2100).count(where: isAsked) == 66)
+    }
+
     @Test
     func `takes no statements about other files`() {
         var bench = bench()

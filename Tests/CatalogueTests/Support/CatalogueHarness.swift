@@ -11,20 +11,24 @@ struct CatalogueHarness {
     init(
         own: NodeID, holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
         policy: HoldingPolicy = HoldingPolicy(), limits: FileCatalogue.Limits = FileCatalogue.Limits(),
-        generator: SeededGenerator = SeededGenerator(seed: 7)
+        generator: SeededGenerator = SeededGenerator(seed: 7), sharesLinks: Bool = false
     ) {
         self.own = own
         catalogue = FileCatalogue(
-            own: own, holdings: holdings, withdrawals: withdrawals, owed: owed, policy: policy,
+            own: own, holdings: holdings, withdrawals: withdrawals, owed: owed, sharesLinks: sharesLinks,
+            policy: policy,
             generator: generator, limits: limits)
     }
 
     /// A started catalogue that knows these members and has plenty of allowance and disk space.
     init(
         own: NodeID, members: [MemberFacts], holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [],
-        policy: HoldingPolicy = HoldingPolicy(), limits: FileCatalogue.Limits = FileCatalogue.Limits()
+        policy: HoldingPolicy = HoldingPolicy(), limits: FileCatalogue.Limits = FileCatalogue.Limits(),
+        sharesLinks: Bool = false
     ) {
-        self.init(own: own, holdings: holdings, withdrawals: withdrawals, policy: policy, limits: limits)
+        self.init(
+            own: own, holdings: holdings, withdrawals: withdrawals, policy: policy, limits: limits,
+            sharesLinks: sharesLinks)
         for facts in members { tell(.member(facts)) }
         tell(.capacity(replication: .gigabytes(4), freeDisk: .gigabytes(4)))
         tell(.start(Sample.wall))

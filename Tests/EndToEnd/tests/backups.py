@@ -24,7 +24,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         node.kill()
     mishaps = [
         unmounted, changed_byte, linked_settings, referenced_files, invalid_settings, pipes, cut_short, changed_archive,
-        interrupted, two_at_once,
+        interrupted, two_at_once, withdrawn_meanwhile,
     ]  # fmt: skip
     for mishap in mishaps + ([full_disk, full_target, mount_points] if os.geteuid() == 0 else []):
         try:
@@ -169,6 +169,13 @@ def two_at_once(scene: Scene) -> None:
     """a second backup to the same file is refused"""
     scene.run("exec 9>good.tar.part; flock 9; backup good.tar", fails=True, says="Another backup")
     scene.run("backup good.tar; restore good.tar")
+
+
+def withdrawn_meanwhile(scene: Scene) -> None:
+    """a file that is withdrawn while the backup is made does not spoil it"""
+    with scene.running("old"):
+        unpost = f'"{scene.node.program}" unpost --data old note.bin >&2; sleep 1'
+        scene.run(f"backup - | {{ dd bs=1 count=1 status=none; {unpost}; cat; }} >a.tar; restore a.tar", says="1 file has ended")
 
 
 def full_disk(scene: Scene) -> None:

@@ -152,7 +152,8 @@ def load(nodes: list[Service], files: dict[str, bytes], figures: Figures) -> Ite
         path = list(files)[turn // len(nodes) % len(files)]
         reading = Reading(nodes[turn % len(nodes)].url + path, {"User-Agent": f"reader {turn}"})
         try:
-            return reading.finish().outcome(files[path])
+            outcome = reading.finish().outcome(files[path])
+            return f"{outcome} for {reading.url}: {reading.body[:300]!r}" if isinstance(outcome, int) else outcome
         except Broken as failure:
             asked = next(node for node in nodes if reading.url.startswith(node.url + "/"))
             if isinstance(failure.__context__, ConnectionResetError) and began < asked.closes_until and asked.closes_from < time.monotonic():

@@ -225,4 +225,42 @@ def stalled_holder(scene: Scene) -> None:
     scene.expect("the readers of a busy holder", read_during_stall(), {"right"})
 
 
-SCENES = separate(setup, named(asking, declining, moving, lists, new_addresses, stalled_holder))
+def paused_lending(scene: Scene) -> None:
+    anna, ben = scene.network("anna", "ben")
+    (link, content), (own, _) = scene.post(anna, "talk.mp3", "--wait", seconds=20), scene.post(ben, "own.mp3", "--replicas=0", seconds=30)
+
+    def is_sent_by(node: Node, link: str) -> bool:
+        return Reading(node.url + urlsplit(link).path).finish().url.startswith(node.url + "/")
+
+    def lends() -> tuple[bool, bool]:
+        return "--lend on" not in " ".join(ben.succeed("status").split()), ben.ask("allowance")["lendable"] > 0
+
+    mistakes = ("--for", "7d"), ("--lend", "on", "--for", "7d"), ("--lend", "off", "--for", "soon"), ("--lend", "never")
+    scene.expect("mistakes are refused", [ben.command("allowance", *each).returncode != 0 for each in mistakes], [True] * 4)
+    ben.succeed("allowance", "--lend", "off", "--for", "7d")
+    ben.stop()
+    start(ben)
+    until(TIMEOUT, lambda: Reading(ben.url + urlsplit(link).path).finish().outcome(content) == "right", "his readers get her file")
+    scene.expect("after a restart: `status`, and what can be lent", lends(), (False, False))
+    scene.expect("he sends her file, and his own", (is_sent_by(ben, link), is_sent_by(ben, own)), (False, True))
+    ben.succeed("allowance", "--lend", "off", "--for", "2s")
+    until(TIMEOUT, lambda: lends() == (True, True) and is_sent_by(ben, link), "the pause ends")
+
+
+def wanted_copy(scene: Scene) -> None:
+    """The owner asks for a copy that the node would not pay for by itself, while the friend is away."""
+    anna, ben = scene.network("anna", "ben")
+    anna.succeed("allowance", "--share", "20MB")
+    ben.stop()
+    for name, options in ("wanted.bin", ["--replicas=1"]), ("unread.bin", []):
+        (scene.folder / name).write_bytes(name.encode() * 1_200_000)
+        outcome = anna.command("post", *options, str(scene.folder / name))
+        scene.expect(f"`post` says that {name} waits", "wait for readers" in " ".join(outcome.stderr.split()), not options)
+    anna.stop()
+    start(anna)
+    start(ben)
+    until(TIMEOUT, lambda: offered(ben), "the friend has a copy")
+    scene.expect("his copies after her restart", offered(ben), {"wanted.bin"})
+
+
+SCENES = separate(setup, named(asking, declining, moving, lists, new_addresses, stalled_holder, paused_lending, wanted_copy))

@@ -158,7 +158,8 @@ def limits(program: str, folder: Folder, figures: Figures) -> None:
         expect("without an allowance of its own, and blocked: a file, the pages", (status("92.0.0.1", link), pages), (403, [200] * 3))
         owner.submit("/-/readers", what="92.0.0.1", undo="1")
 
-        daily = node.ask("status")["used"] * 10 // 9 + 400_000
+        # Beside the part for copies, it leaves 400 kB for answers, and the 256 KiB that are for withdrawals.
+        daily = node.ask("status")["used"] * 10 // 9 + 400_000 + (256 << 10)
         expect("a daily limit just above the traffic", save(daily=str(daily), rate="10kbit"), (303, 200, 200))
         readers = (status(f"94.{number // 250}.{number % 250}.1", "/") for number in range(2000))
         expect("readers come until they get no answer", (None in readers, status("95.0.0.1", "/")), (True, None))

@@ -200,6 +200,15 @@ import Testing
         }
     }
 
+    @Test func `a copy that is missing when it is to be sent keeps nobody from posting`() async throws {
+        try await withTroubles(1, pieces: Bitfield(count: 1, full: true), isOwn: false) { store, _, alerts, holdings in
+            store.unreadable(holdings[0].file, StorageError.noSuchFile(holdings[0].file), isOwn: false)
+            #expect(alerts.diskAlert == nil)
+            store.unreadable(holdings[0].file, StorageError.system(path: "/x", code: 5), isOwn: false)
+            #expect(alerts.diskAlert?.kind == .diskFailing)
+        }
+    }
+
     @Test func `a posted file that the disk does not read is a trouble of the disk too`() async throws {
         try await withTroubles(1, pieces: Bitfield(count: 1, full: true)) { fileStore, _, alerts, holdings in
             fileStore.unreadable(

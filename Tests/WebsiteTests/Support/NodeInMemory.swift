@@ -27,6 +27,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     let amendFacts = Mutex<@Sendable (inout NodeFacts) -> Void>({ _ in })
     let usualCopies = 3
     let refusesWithdrawals = Mutex(false)
+    let isSpent = Mutex(false)
     /// Runs once, in place of the next upload to a bucket.
     let transfer = Mutex<(@Sendable () async throws -> Void)?>(nil)
     private let hashes = Mutex<[FileID: [Bytes32]]>([:])
@@ -69,6 +70,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     }
 
     func usage() -> AllowanceSnapshot { AllowanceMeter(limits: Self.limits, spent: .zero, durable: .zero).usage }
+    func withholdsWithdrawals() -> Bool { isSpent.withLock(\.self) }
     func repeatFailedChecks() {}
     func open(_ file: FileID) throws -> BlockingReader { try folder.blockingReader(of: file) }
 
@@ -151,7 +153,7 @@ private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperation
     func allow(_ denial: DenyRule) throws { throw absent }
     func lookUp(_ file: FileID) throws { throw absent }
     func report(_: FileID, because: String, to: [NodeReference]) throws -> [ReportRecipientView] { throw absent }
-    func why(_ file: FileID, from: IPAddress) throws -> Explanation { throw absent }
+    func why(_ file: FileID, at: StableName?, from: IPAddress) throws -> Explanation { throw absent }
     func place(of address: IPAddress) -> Place? { nil }
     func restart() throws { throw absent }
     func renewIdentity() throws -> IdentityRenewalView { throw absent }

@@ -13,7 +13,10 @@ extension FileCatalogue {
     }
 
     mutating func arrangeSavingLists() {
-        if !holderLists.areKept, files.count - files.lookedUpCount > limits.announcedAgain, clock.isRunning {
+        // These nodes could not pay for announcing all their files again after a restart.
+        if !holderLists.areKept, files.count - files.lookedUpCount > limits.announcedAgain || isExhausted(own),
+            clock.isRunning
+        {
             holderLists.beginKeeping(files.ids)
         }
         if !holderLists.areSaved { timers.addOnce(.saveLists, at: now + Constants.listPause) }

@@ -32,7 +32,7 @@ extension HolderList: WireCodable {
 
 /// Knows which lists on the disk are behind. They are written late, when most new files have all their copies.
 struct HolderLists: Sendable {
-    /// False until the node has many files, or holds one for several publishers.
+    /// False until the node has many files, holds one for several publishers, or runs short of allowance for requests.
     private(set) var areKept: Bool
     private var changed = FileTable<Void>()
 

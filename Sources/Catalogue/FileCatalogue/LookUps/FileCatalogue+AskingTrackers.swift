@@ -1,5 +1,5 @@
 internal import OrderedCollections
-internal import Primitives
+public import Primitives
 
 /// Looks up an unknown file: asks the file's trackers in order of rank.
 extension FileCatalogue {
@@ -24,6 +24,8 @@ extension FileCatalogue {
             resolve(file, failure.wasAnswered ? .settled : .postponed(failure.until - now))
         } else if lookUps[file] != nil {
             lookUps[file]?.isWanted = true
+        } else if isWithdrawnHere(file), rememberGone(file, []) {
+            resolve(file)
         } else if lookUps.isFull {
             resolve(file, .postponed(Constants.lookUpPause))
         } else if let pause = lookUps.admit(at: now) {
@@ -32,6 +34,14 @@ extension FileCatalogue {
             lookUp(file, isWanted: true)
         }
     }
+
+    /// Whether the link is one that this node has ended. Another publisher of the same bytes has links of its own.
+    private func isWithdrawnHere(_ file: FileID) -> Bool {
+        !sharesLinks && withdrawals.sequence(of: file, by: own) != nil && files[file]?.postings.isEmpty ?? true
+    }
+
+    /// Whether readers have used up their part of the questions, and only get the files that this node knows.
+    public func lacksLookUps(at now: Instant) -> Bool { lookUps.areQuestionsScarce(at: now) }
 
     /// Asks the trackers, unless a look-up of the file is already under way.
     mutating func lookUp(_ file: FileID, isWanted: Bool) {
@@ -67,6 +77,7 @@ extension FileCatalogue {
             return
         }
         lookUps[file]?.underWay += 1
+        if lookUp.isWanted { lookUps.noteQuestion(at: now) }
         let id = call(.lookUp(file), .lookUp(file), to: tracker)
         lookUps[file]?.calls.append(id)
         timers.add(.hedge(file), at: now + Constants.hedgeDelay)

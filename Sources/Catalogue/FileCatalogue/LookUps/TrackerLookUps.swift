@@ -74,6 +74,9 @@ struct TrackerLookUps: Sendable {
     private var failures: OrderedDictionary<FileID, Failure> = [:]
     /// The rate limit for look-ups that find nothing.
     private var budget = TokenBucket()
+    /// The questions to trackers for all look-ups of readers, whatever they find.
+    private var questions = TokenBucket()
+    private var questionRate = TrackerLookUps.questionRate(for: .gigabytes(1000))
     /// Files that clients asked for before this node had started.
     var early: [FileID] = []
 
@@ -94,8 +97,25 @@ struct TrackerLookUps: Sendable {
     /// Charges a new look-up to the budget for look-ups that find nothing, since its result is still unknown.
     /// - Returns: `nil` if the look-up may begin, otherwise how long the client should wait.
     mutating func admit(at now: Instant) -> Duration? {
-        budget.spend(Constants.failedLookUpBudget, at: now)
+        guard questions.left(of: questionRate, at: now) > 0 else {
+            return questions.untilNext(of: questionRate, at: now)
+        }
+        return budget.spend(Constants.failedLookUpBudget, at: now)
             ? nil : budget.untilNext(of: Constants.failedLookUpBudget, at: now)
+    }
+
+    mutating func noteQuestion(at now: Instant) { _ = questions.spend(questionRate, at: now) }
+
+    mutating func follow(monthlyShare: ByteCount) { questionRate = Self.questionRate(for: monthlyShare) }
+
+    /// Whether less than a hundredth of the burst is left.
+    func areQuestionsScarce(at now: Instant) -> Bool {
+        questions.left(of: questionRate, at: now) * 100 < questionRate.burst
+    }
+
+    private static func questionRate(for share: ByteCount) -> TokenRate {
+        let part = min(max(share, .megabytes(100)), .gigabytes(1000)).percent(Constants.lookUpPercent)
+        return TokenRate(monthly: part.bytes / Constants.questionCost.bytes)
     }
 
     /// Undoes `admit` after a look-up that found something.

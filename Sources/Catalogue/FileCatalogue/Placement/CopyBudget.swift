@@ -42,8 +42,10 @@ struct CopyBudget: Sendable {
     static let unreadParts: Int64 = 20
     /// Readers never get this part (`AllowanceLimits.replicationPercent`), so copies within it cost them nothing.
     private static let freeParts: Int64 = 10
-    /// Members that lend this many times the share can serve all its readers. Then copies may take one of `ampleParts`.
+    /// Members that lend this many times the share can serve all readers of a file.
     private static let ampleShares: Int64 = 4
+    /// With this many, they will not all run dry later in the period. Then unread files may take one of `ampleParts`.
+    private static let boundlessShares: Int64 = 64
     private static let ampleParts: Int64 = 4
     /// With so many readers, a copy is worth its cost whatever others have cost.
     private static let crowd = 3.5
@@ -51,16 +53,13 @@ struct CopyBudget: Sendable {
     /// So much of a download is more than a preview.
     static let beginning = 0.05
 
-    /// With packet headers.
-    static func cost(of length: ByteCount) -> ByteCount { length + length / 16 }
-
     mutating func update(_ means: CopyMeans) {
         owed = max(.zero, owed - max(.zero, means.spent - self.means.spent))
         self.means = means
     }
 
     mutating func promise(_ posting: Posting, to member: NodeID, until: Instant) {
-        let cost = Self.cost(of: posting.length)
+        let cost = posting.length.withPackets
         promises[posting.file] = (member, cost, until)
         owed += cost
     }
@@ -70,7 +69,7 @@ struct CopyBudget: Sendable {
         owed = min(owed, promises.values.reduce(.zero) { $0 + $1.cost })
     }
 
-    func canPay(for length: ByteCount) -> Bool { owed + Self.cost(of: length) <= means.room }
+    func canPay(for length: ByteCount) -> Bool { owed + length.withPackets <= means.room }
 
     /// Whether a file's readers justify its copy. A copy is a bet that as many will come again.
     /// - Parameters:
@@ -80,8 +79,8 @@ struct CopyBudget: Sendable {
         // The next readers of a large file may leave too little for the copy.
         if isHuge(length) { return reads >= Self.beginning }
         guard reads >= (length > means.share / 50 ? 0.5 : 1.5) else { return false }
-        let loss = means.spent + owed + Self.cost(of: length) - means.borrowed - means.share / Self.freeParts
-        return reads >= Self.crowd || loss <= Self.cost(of: length) * Int64(reads.rounded()) || isAmple(lent())
+        let loss = means.spent + owed + length.withPackets - means.borrowed - means.share / Self.freeParts
+        return reads >= Self.crowd || loss <= length.withPackets * Int64(reads.rounded()) || isAmple(lent())
     }
 
     /// Whether a file that nobody reads can be copied.
@@ -89,11 +88,12 @@ struct CopyBudget: Sendable {
     ///   - earlier: the cost of those that come before it.
     ///   - lent: what all members lend together.
     func hasSpare(for length: ByteCount, after earlier: ByteCount = .zero, lent: () -> ByteCount) -> Bool {
-        let (before, cost) = (owed + earlier, Self.cost(of: length))
+        let (before, cost) = (owed + earlier, length.withPackets)
         let (total, ample) = (means.spent + before + cost, means.share / Self.ampleParts)
         return total - cost < means.share / Self.unreadParts && total <= means.share / Self.freeParts
             || before + cost <= means.expiring
-            || total <= (isHuge(length) ? ample * 2 : ample) && means.room - before - cost >= ample && isAmple(lent())
+            || total <= (isHuge(length) ? ample * 2 : ample) && means.room - before - cost >= ample
+                && (isHuge(length) ? isAmple(lent()) : lent() / Self.boundlessShares >= means.share)
     }
 
     /// Whether readers could take what its copy needs.

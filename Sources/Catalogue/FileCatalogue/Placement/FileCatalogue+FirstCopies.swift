@@ -13,6 +13,8 @@ struct FirstCopies: Sendable {
     var budget = CopyBudget()
     /// The files whose owner has asked for copies now.
     var urgent: Set<FileID> = []
+    /// The members that need only the manifest of a file, so that their copies cost nothing.
+    var prepaid: [FileID: NodeID] = [:]
     /// Since this time, members may be declining the trackers' offers.
     var declinedAt: Instant?
     /// The latest refusals within a minute.
@@ -53,9 +55,20 @@ extension FileCatalogue {
         return isNew && firstCopies.budget.hasSpare(for: posting.length, lent: lentByMembers) ? nil : .unread
     }
 
+    /// The files that wait for readers; a sample if this node has many.
+    public var unreadFiles: [FileID] { filesOnlyHere().postings.map(\.file).filter { delay(ofCopying: $0) == .unread } }
+
+    /// Whether new files with this length together would all be copied now, although nobody reads them.
+    public func copiesUnread(_ length: ByteCount, inFiles count: Int) -> Bool {
+        let last = length / Int64(max(1, count))
+        return firstCopies.budget.hasSpare(for: last, after: (length - last).withPackets, lent: lentByMembers)
+    }
+
     /// Whether a member may have the manifest with which it begins a copy.
     mutating func admitCopy(of file: FileID, by member: NodeID) -> Bool {
-        guard firstCopies.budget.promises[file] == nil, let posting = files[file].flatMap(postingIfOnlyHere) else {
+        guard firstCopies.prepaid[file] != member, firstCopies.budget.promises[file] == nil,
+            let posting = files[file].flatMap(postingIfOnlyHere)
+        else {
             return true
         }
         findCutoff()
@@ -110,26 +123,39 @@ extension FileCatalogue {
         let ((postings, weight), budget, lent) = (filesOnlyHere(), firstCopies.budget, lentByMembers())
         var (earlier, last) = (ByteCount.zero, WallTime?.none)
         firstCopies.cutoff = (nil, now)
+        // What waits after a start has probably been refused before.
+        if !hasDeclinedCopies, mayHaveDeclined,
+            postings.contains(where: { $0.postedAt < clock.began && delay(ofCopying: $0.file) != nil })
+        {
+            firstCopies.declinedAt = now
+        }
         for posting in postings where budget.hasSpare(for: posting.length, lent: { lent }) {
             guard budget.hasSpare(for: posting.length, after: earlier, lent: { lent }) else {
                 return firstCopies.cutoff = (last, now)
             }
-            (earlier, last) = (earlier + CopyBudget.cost(of: posting.length) * weight, posting.postedAt)
+            (earlier, last) = (earlier + posting.length.withPackets * weight, posting.postedAt)
         }
     }
 
     // MARK: Offering
 
     /// Whether trackers cannot be relied on, because this node has refused a copy lately.
-    public var hasDeclinedCopies: Bool { firstCopies.declinedAt.map { now - $0 < Self.refusalMemory } ?? false }
+    private var hasDeclinedCopies: Bool { firstCopies.declinedAt.map { now - $0 < Self.refusalMemory } ?? false }
 
-    /// The same, or this node may have refused one before its start.
+    /// Whether this node is about to offer the file itself, or has done so a moment ago.
+    public func offersFirstCopy(of file: FileID) -> Bool {
+        guard hasDeclinedCopies, let entry = files[file], postingIfOnlyHere(entry) != nil else { return false }
+        return entry.firstCopy.map { now - $0.at < Self.trackersTurn } ?? true
+    }
+
+    /// Like `hasDeclinedCopies`, or this node may have refused one before its start.
     private var mayHaveDeclined: Bool {
         hasDeclinedCopies || wall.map { $0 - clock.began < Self.refusalMemory } == true
     }
 
     /// Repeated while the owner waits.
     mutating func hastenCopies(of wanted: [FileID]) {
+        if mayHaveDeclined { findCutoff() }
         for file in wanted {
             guard let entry = files[file], let posting = postingIfOnlyHere(entry), let wall else { continue }
             firstCopies.urgent.insert(file)
@@ -138,6 +164,12 @@ extension FileCatalogue {
             else { continue }
             offerFirstCopy(of: posting)
         }
+    }
+
+    mutating func noteBytes(of brought: [FileID], at member: NodeID) {
+        let postings = brought.compactMap { files[$0].flatMap(postingIfOnlyHere) }
+        for posting in postings { firstCopies.prepaid[posting.file] = member }
+        for posting in postings.prefix(Self.filesPerReview) where hasDeclinedCopies { offerFirstCopy(of: posting) }
     }
 
     /// Called when a file has been posted.
@@ -164,11 +196,16 @@ extension FileCatalogue {
     /// Offers the files that have waited, as far as this node can pay for them now.
     mutating func reviewFirstCopies() {
         firstCopies.urgent = firstCopies.urgent.filter { files[$0].flatMap(postingIfOnlyHere) != nil }
+        firstCopies.prepaid = firstCopies.prepaid.filter {
+            members.isAlive($1) && files[$0].flatMap(postingIfOnlyHere) != nil
+        }
         guard let wall, mayHaveDeclined else { return }
         findCutoff()
         let due = filesOnlyHere().postings.filter { posting in
-            files[posting.file]?.firstCopy.map { now - $0.at >= Self.attemptPause } ?? true
-                && wall - posting.postedAt >= Self.firstCopyPatience && delay(ofCopying: posting.file) == nil
+            // The members may just have been away, so an urgent file is offered whenever its age has doubled.
+            let pause = firstCopies.urgent.contains(posting.file) ? (wall - posting.postedAt) / 2 : Self.attemptPause
+            return files[posting.file]?.firstCopy.map { now - $0.at >= min(pause, Self.attemptPause) } ?? true
+                && wall - posting.postedAt >= Self.firstCopyPatience && mayCopy(posting.file)
         }
         let ranked = due.map { (posting: $0, reads: files[$0.file].map(reads) ?? 0) }.sorted { $0.reads > $1.reads }
         for file in ranked.prefix(Self.filesPerReview) { offerFirstCopy(of: file.posting) }
@@ -185,17 +222,20 @@ extension FileCatalogue {
         call(.firstCopy(offer, reads: UInt32(min(reads.rounded(), 1e9))), .firstCopy(file), to: member)
     }
 
+    private func mayCopy(_ file: FileID) -> Bool { firstCopies.prepaid[file] != nil || delay(ofCopying: file) == nil }
+
     private mutating func offerFirstCopy(of posting: Posting) {
         // A member must not give up another copy for one that this node will not send.
         guard let entry = files[posting.file], !isUnsaved(entry.file), firstCopies.budget.promises[entry.file] == nil,
-            delay(ofCopying: posting.file) == nil
+            mayCopy(posting.file)
         else { return }
         let holders = entry.holders.map(\.holder)
         let able = members.filter { isAble($0, toHold: posting) && !holders.contains($0.id) }
         // A copy has to serve more than it costs. Near the end of the share, it is the only one that the file will get.
         let most = able.map(\.remaining).max() ?? .zero
         let least = firstCopies.urgent.contains(posting.file) ? most / 2 : max(most / 2, posting.length * 2)
-        let chosen = able.filter { $0.remaining >= least }.map(\.id).shuffled(using: &generator)
+        var chosen = able.filter { $0.remaining >= least }.map(\.id).shuffled(using: &generator)
+        if let member = firstCopies.prepaid[posting.file] { chosen = [member] }
         guard !chosen.isEmpty else { return }
         let attempt = FirstCopyAttempt(
             at: now, reads: reads(entry), untried: Array(chosen.prefix(Self.membersPerAttempt)))

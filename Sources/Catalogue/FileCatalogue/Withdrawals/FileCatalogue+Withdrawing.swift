@@ -164,6 +164,10 @@ extension FileCatalogue {
 
     private mutating func archive(_ withdrawal: RememberedWithdrawal) -> [StoredCatalogueChange] {
         markRouteChanged(withdrawal.file)
+        guard withdrawal.publisher != own || withdrawal.audiences != [.named([own])] else {
+            return [withdrawal.statement.forgetting]
+        }
+        if withdrawals.areManyLingering { releaseWithdrawals() }
         if withdrawal.isEffective, isInUse(withdrawal.file) { linger(withdrawal) }
         return [withdrawal.statement.forgetting, .withdrawalArchived(withdrawal, isOwn: withdrawal.publisher == own)]
     }
