@@ -26,6 +26,14 @@ public struct PathPhase: Equatable, Sendable {
         /// Without a validator, checking the file means fetching it again.
         public var hasValidator = true
         public var unchangedFor: Duration?
+        fileprivate var isExact = false
+
+        /// For a playlist of a live stream, whatever its origin says.
+        public static var live: Terms {
+            var terms = Terms(lifetime: LivePlaylist.lifetime)
+            (terms.allowsStale, terms.isExact) = (false, true)
+            return terms
+        }
 
         public init(lifetime: Duration? = nil) { self.lifetime = lifetime }
     }
@@ -175,6 +183,7 @@ public struct PathPhase: Equatable, Sendable {
 
     private func lifetime(under terms: Terms, at now: Instant) -> Duration {
         if terms.isAlwaysChecked, terms.hasValidator { return .zero }
+        if terms.isExact, let lifetime = terms.lifetime { return lifetime }
         // RFC 9111, section 4.2.2, suggests a tenth of the time since the last change.
         let assumed =
             terms.hasValidator

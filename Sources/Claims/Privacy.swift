@@ -8,6 +8,7 @@ public enum Privacy: String, CaseIterable, Sendable {
     case privateKey = "private key"
     case passwords = "passwords"
     case database = "database"
+    case privateFolder = "in a folder named private"
     case excluded = "excluded"
 
     /// A web server runs such files, and their text often has passwords.

@@ -3,9 +3,8 @@ public import Primitives
 /// Checks a file's bytes before they are sent, because they might be corrupt on disk.
 public protocol OutgoingPieceVerifier: Sendable {
     /// Whether all these bytes are in memory, and were verified after they were loaded. Does not wait for the disk.
-    /// - Parameter isFilling: whether this node is still fetching the file, and sends these bytes to another node. If
-    ///   so, a write to the file does not invalidate earlier checks. This is safe, because the other node verifies the
-    ///   bytes too.
+    /// - Parameter isFilling: whether this node is writing other pieces to the file. If so, a write does not invalidate
+    ///   earlier checks.
     func isVerified(_ bytes: Range<Int64>, of file: FileID, isFilling: Bool, on descriptor: Int32) -> Bool
 
     /// Reads these bytes into memory, and verifies every piece that contains any of them. This waits for the disk.

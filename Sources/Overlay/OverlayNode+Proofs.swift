@@ -99,9 +99,10 @@ extension OverlayNode {
         ask(into: &actions)
     }
 
-    /// Asks all holders of the whole file to prove their URLs, since clients may be sent to them.
+    /// Asks the holders of the file to prove their URLs, since clients may be sent to them. A new file's readers come to its
+    /// publisher, so no other node needs those whose copies are filling.
     mutating func proveHolders(of route: FileRoute, at now: Instant, into actions: inout [Action]) {
-        for holder in route.holders where holder.isComplete {
+        for holder in route.holders where holder.isComplete || route.posting.publisher == catalogue.own {
             if let member = membership[holder.id], Self.mayServe(member) {
                 proofs.want(member.card.value, at: now)
             } else {
@@ -145,10 +146,12 @@ extension OverlayNode {
 
     private func routingNode(_ member: Member) -> RoutingNode {
         let isProven = member.id == membership.own.id || proofs.isProven(member.id)
-        return RoutingNode(
+        var node = RoutingNode(
             member, line: knownLine(of: member.id), isProven: isProven, isUnreached: proofs.isGivenUp(member.id),
             isPassedOver: membership.isPassedOver(member.id), isSilent: proofs.isSilent(member.id),
             isOutdated: proofs.isOutdated(member.id), trustedUntil: proofs.trustedUntil(member.id))
+        node.servesWhileFilling = !proofs.statesNoVersion(member.id)
+        return node
     }
 
     mutating func ask(into actions: inout [Action]) {

@@ -88,7 +88,9 @@ extension RoutingFile {
             case .none: .none
             case .complete: .complete
             case .filling(let pieces):
-                .filling(pieceSize: posting.pieceSize, has: pieces.runs.map { posting.geometry.bytes(of: $0) })
+                .filling(
+                    pieceSize: posting.pieceSize, has: pieces.runs.map { posting.geometry.bytes(of: $0) },
+                    isGrowing: route.isGrowing)
             }
         self.init(
             id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,

@@ -9,6 +9,9 @@ import Primitives
 extension URLProofs {
     func isOutdated(_ id: NodeID) -> Bool { !findings.isEmpty && findings[id]?.isOutdated == true }
 
+    /// Whether the member is known to have 0.5.0, or an older version.
+    func statesNoVersion(_ id: NodeID) -> Bool { findings[id] != nil }
+
     /// Called when a member has answered with a proof that states no version.
     /// - Returns: whether it has to be asked for its version before the proof ends.
     mutating func beginVersionQuestion(to id: NodeID) -> Bool {

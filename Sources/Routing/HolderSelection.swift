@@ -7,6 +7,7 @@ import Primitives
 ///   time (`Scarcity`). Among holders that are about equal, the nearest does.
 /// - If several of these are in one place, or the client's place is unknown, one is drawn in proportion to its remaining
 ///   allowance, so that all spend theirs at the same rate.
+/// - A holder whose copy is filling is as fast as its source's idle line, and a little later.
 /// - Mirrors cost nobody's share, so they serve unless they are clearly slower.
 /// - A small response is sent by this node if possible.
 /// - So is the response to a redirected client, since two nodes with different data could send it back and forth. Only
@@ -52,6 +53,8 @@ struct HolderSelection {
     private(set) var options: [Option] = []
     private var count = 0
     private(set) var exclusions: [Exclusion] = []
+    /// The position of the holder from which filling candidates fetch.
+    private var sourceOfCopies: Int?
     /// The results of `choose`; see `Decision` and `ClientRoute`.
     private(set) var equals = 1
     private(set) var wayBack: WayBack?
@@ -105,9 +108,14 @@ struct HolderSelection {
 
     /// Call this before any holder is preferred.
     /// - Parameter spare: what the holder can do without, if that is not what it lends.
-    mutating func admit(at position: Int, remaining: ByteCount, spare: ByteCount? = nil) {
+    /// - Parameter source: the position of the fastest complete holder, if this one has yet to fetch the bytes.
+    mutating func admit(at position: Int, remaining: ByteCount, spare: ByteCount? = nil, fillingFrom source: Int? = nil)
+    {
         options.append(option(nodes.span[position], at: position, remaining: remaining, spare: spare ?? remaining))
         count += 1
+        guard let source else { return }
+        estimate.delay(&options[count - 1].time, forFillingAt: nodes[source].line.speed)
+        sourceOfCopies = source
     }
 
     @inline(__always)
@@ -124,7 +132,7 @@ struct HolderSelection {
         }
         let time = estimate.time(
             at: entry, beside: entry.line.load(isOwn: entry.node.id == publisher, at: now),
-            roundTrip: (roundTrip ?? 0) / 1000, isHere: isOwn)
+            roundTrip: (roundTrip ?? 0) / 1000, isHere: isOwn, isConnected: query.connectedTo == entry.node.id.short)
         let scarcity = Scarcity(
             spare: spare, of: entry.node.share, size: estimate.size, partOfPeriodLeft: partOfPeriodLeft)
         return Option(
@@ -151,6 +159,9 @@ struct HolderSelection {
         }
         if query.losesConnection, let here = first(where: \.isOwn) {
             reconnecting = estimate.reconnecting(roundTrip: (options[here].roundTripMilliseconds ?? 0) / 1000)
+        }
+        if let source = sourceOfCopies, let index = first(where: { $0.position == source }) {
+            estimate.delay(&options[index].time, forSendingCopyAt: nodes[source].line.speed)
         }
         if path == nil, client != nil { addRiskOfDistance() }
         guard fastest > .zero || path != nil || reconnecting > 0 else { return }
@@ -314,7 +325,8 @@ struct HolderSelection {
     }
 
     private func sender(ifFasterThan seconds: Double) -> Int? {
-        guard let wayBack = query.wayBack,
+        // A filling copy is slow because its source is, whatever that node believes of its own line.
+        guard let wayBack = query.wayBack, sourceOfCopies == nil,
             seconds > DownloadEstimate.about(Double(wayBack.milliseconds) / 1000) + Self.returnTime
         else { return nil }
         return first { nodes[$0.position].node.id.short == wayBack.node }

@@ -67,6 +67,12 @@ extension Router {
         return query.ownRemaining - withheld.kept >= size && query.ownRemaining - withheld(from: file) < size
     }
 
+    /// Whether a crowd fills this node's line, or a few more readers of a file would take the rest of its share.
+    /// - Parameter remaining: what it can still promise to readers.
+    public func needsHelp(withFileOf length: ByteCount, remaining: ByteCount) -> Bool {
+        nodes[own]?.node.line.report.load.downloads ?? 0 >= 3 || remaining - withheld.needed < length * 4
+    }
+
     mutating func noteBorrowed(_ size: ByteCount, of file: borrowing RoutingFile, from lender: NodeID) {
         let before = borrowed[lender] ?? BorrowedTraffic(lender: lender, size: .zero)
         borrowed[lender] = BorrowedTraffic(

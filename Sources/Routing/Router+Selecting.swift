@@ -97,20 +97,28 @@ extension Router {
         of file: RoutingFile, for query: RoutingQuery, at now: Instant, in selection: inout HolderSelection
     ) {
         guard file.own != .none else { return }
-        if let reason = reasonAgainstOwn(of: file, for: query, size: selection.size) {
+        let isCovered = file.own.covers(Self.range(of: query, in: file))
+        // For a few bytes, a redirect takes less time than a whole piece.
+        let mayWait = file.own.isGrowing && (selection.size >= Self.smallResponse || !query.tried.isEmpty)
+        let source = !isCovered && mayWait ? source(of: file, for: query) : nil
+        if let reason = reasonAgainstOwn(
+            of: file, for: query, size: selection.size, hasBytes: isCovered || source != nil)
+        {
             selection.exclude(own, reason)
         } else if let position = nodes.position(of: own) {
             selection.admit(
                 at: position, remaining: nodes.entries.span[position].remaining(at: now),
-                spare: file.publisher == own ? query.ownRemaining - withheld.needed : nil)
+                spare: file.publisher == own ? query.ownRemaining - withheld.needed : nil, fillingFrom: source)
         } else {
             selection.exclude(own, .notMember)
         }
     }
 
-    private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount) -> Exclusion.Reason? {
+    private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount, hasBytes: Bool)
+        -> Exclusion.Reason?
+    {
         if !file.isPermitted(own) || query.isCrawler && file.publisher != own { return .notPermitted }
-        if !file.own.covers(Self.range(of: query, in: file)) { return .incomplete }
+        if !hasBytes { return .incomplete }
         let remaining = max(.zero, query.ownRemaining - withheld(from: file))
         if remaining < size { return .cannotAfford(remaining: remaining) }
         return nil
@@ -122,14 +130,27 @@ extension Router {
     ) {
         guard let position = nodes.position(of: holder.id) else { return selection.exclude(holder.id, .notMember) }
         let remaining = nodes.entries.span[position].remaining(at: now)
-        if let reason = reason(
-            against: nodes.entries.span[position], holder, of: file, for: query, size: selection.size,
-            remaining: remaining)
-        {
-            selection.exclude(holder.id, reason)
-        } else {
-            selection.admit(at: position, remaining: remaining)
-        }
+        guard
+            let reason = reason(
+                against: nodes.entries.span[position], holder, of: file, for: query, size: selection.size,
+                remaining: remaining)
+        else { return selection.admit(at: position, remaining: remaining) }
+        // Only the holder knows whether its copy grows, so its reader needs a redirect to spare.
+        guard reason == .incomplete, query.tried.isEmpty, case let entry = nodes.entries[position],
+            entry.node.servesWhileFilling, let source = source(of: file, for: query),
+            self.reason(
+                against: entry, RoutingHolder(id: holder.id, isComplete: true), of: file, for: query,
+                size: selection.size, remaining: remaining) == nil
+        else { return selection.exclude(holder.id, reason) }
+        selection.admit(at: position, remaining: remaining, fillingFrom: source)
+    }
+
+    /// The position of the fastest holder that can fill copies; nil if this client must not wait for a copy.
+    private func source(of file: RoutingFile, for query: RoutingQuery) -> Int? {
+        guard query.takesFillingCopy else { return nil }
+        let others = file.holders.filter { $0.isComplete && $0.id != own && nodes[$0.id]?.node.isAlive == true }
+        return ((file.own == .complete ? [own] : []) + others.map(\.id)).compactMap { nodes.position(of: $0) }
+            .max { nodes.entries[$0].line.speed < nodes.entries[$1].line.speed }
     }
 
     @inline(__always)

@@ -52,6 +52,8 @@ public struct RoutingNode: Equatable, Sendable {
     public let isSilent: Bool
     /// The node's version of Potluck is too old for this network, so no clients are sent there.
     public let isOutdated: Bool
+    /// Whether readers can wait there for the pieces of a copy that is still filling.
+    public var servesWhileFilling = false
     /// Until this time, clients are sent to `url` without another check, because the node answered there recently. Nil
     /// for the router's own node, which needs no check. Also nil if `url` is unproven or does not answer, since no
     /// clients are sent there.

@@ -38,6 +38,11 @@ public struct RoutingFile: Equatable, Sendable {
     /// Whether `Vouching` applies to its name.
     public var vouchesForOthers: Bool { shared.traits.vouchesForOthers }
 
+    /// Whether it is audio or video.
+    public var isMedia: Bool {
+        mediaType.utf8.starts(with: "video/".utf8) || mediaType.utf8.starts(with: "audio/".utf8)
+    }
+
     /// What many files have in common.
     struct Traits: Hashable, Sendable {
         let mediaType: String
@@ -74,8 +79,9 @@ public struct RoutingFile: Equatable, Sendable {
     /// The part of the file that this node has.
     public enum OwnCopy: Hashable, Sendable {
         case none
-        /// `has`: the byte ranges that are here and verified, ascending and not adjacent.
-        case filling(pieceSize: ByteCount, has: [Range<Int64>])
+        /// `has`: the byte ranges that are here and verified, ascending and not adjacent. `isGrowing`: whether the rest is on its
+        /// way, so that readers can wait for it.
+        case filling(pieceSize: ByteCount, has: [Range<Int64>], isGrowing: Bool = false)
         case complete
     }
 
@@ -107,21 +113,21 @@ public struct RoutingFile: Equatable, Sendable {
 }
 
 extension RoutingFile.OwnCopy {
+    public var isGrowing: Bool { if case .filling(_, _, true) = self { true } else { false } }
+
     /// Whether every byte of the range is here. An empty range is covered by any copy, even one without bytes yet.
     public func covers(_ range: Range<Int64>) -> Bool {
-        switch self {
-        case .none: return false
-        case .complete: return true
-        case .filling(_, let has):
-            if range.isEmpty { return true }
-            var low = 0
-            var high = has.count
-            while low < high {
-                let middle = (low + high) / 2
-                if has[middle].upperBound <= range.lowerBound { low = middle + 1 } else { high = middle }
-            }
-            return low < has.count && has[low].lowerBound <= range.lowerBound
-                && range.upperBound <= has[low].upperBound
+        self != .none && firstMissing(from: range.lowerBound) >= range.upperBound
+    }
+
+    /// The first byte from this offset on that is not here; `Int64.max` for a complete copy.
+    public func firstMissing(from offset: Int64) -> Int64 {
+        guard case .filling(_, let has, _) = self else { return self == .complete ? .max : offset }
+        var (low, high) = (0, has.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if has[middle].upperBound <= offset { low = middle + 1 } else { high = middle }
         }
+        return low < has.count && has[low].lowerBound <= offset ? has[low].upperBound : offset
     }
 }

@@ -46,6 +46,10 @@ public struct RoutingQuery: Equatable, Sendable {
     /// The node that has sent this client other parts of the file. Some clients refuse parts from several nodes, and others
     /// follow no redirect at all.
     public var staysAt: ShortID?
+    /// The node that has just sent this player a part of a film or a stream, and to which it still has a connection.
+    public var connectedTo: ShortID?
+    /// Whether the client asks for bytes now, so that it can wait for those that a holder is still fetching.
+    public var takesFillingCopy = false
     /// The holders from which this client has come back, for any file.
     public var missed: [ShortID] = []
     /// The sure one from which it comes back now, if it can be redirected to the same link.

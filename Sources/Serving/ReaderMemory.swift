@@ -45,6 +45,8 @@ struct ReaderMemory: Sendable {
     private static let lifetime = (
         attempts: Duration.seconds(150), visit: Duration.seconds(3600), lesson: Duration.seconds(8 * 3600)
     )
+    /// Browsers and web servers keep an idle connection for longer.
+    private static let connectionTime = Duration.seconds(15)
     /// Requests within this time are parallel connections, since no client gives up on a holder so soon.
     private static let together = Duration.milliseconds(500)
     /// After so many attempts, no holder is avoided: these are many readers behind one address, or all holders were tried.
@@ -54,9 +56,12 @@ struct ReaderMemory: Sendable {
     private var attempts: FixedSizeTable<Attempts>
     private var visits: FixedSizeTable<Visit>
     private var lessons: FixedSizeTable<Lesson>
+    /// Where each player has got its last part of any film or stream.
+    private var connections: FixedSizeTable<(node: ShortID, at: Instant)>
 
     init(size: Int) {
         (attempts, visits, lessons) = (.init(size: size / 2), .init(size: size), .init(size: size / 4))
+        connections = .init(size: size / 2)
     }
 
     mutating func recall(_ request: inout ReaderRequest, _ returns: HolderReturns, at now: Instant) {
@@ -83,6 +88,13 @@ struct ReaderMemory: Sendable {
             if visit.isSure, !request.isAtPath { request.query.comesBackFrom = visit.stop.node }
         }
         request.query.missed = lesson.missed.map(\.node)
+        // A script that plays a film asks only for parts, and takes each from any node. Media elements and pdf.js begin otherwise.
+        if request.file.isMedia, !request.query.isPlayer, visit?.hasBegun != true {
+            guard !request.query.losesConnection, let last = connections[request.reader],
+                now - last.at < Self.connectionTime
+            else { return }
+            return request.query.connectedTo = last.node
+        }
         // Another request for the whole file is usually that of another reader behind the same address.
         if request.isRange || isReading { request.query.staysAt = request.query.staysAt ?? visit?.stop.node }
     }
@@ -106,6 +118,7 @@ struct ReaderMemory: Sendable {
             noteAttempt(at: Stop(node: last, returns: returns.count), of: request, at: now)
         }
         guard request.file.length >= Router.smallResponse else { return }
+        if request.file.isMedia { connections.set((stop.node, now), for: request.reader, rank: now.nanoseconds) }
         let before = visit(of: request, at: now).flatMap { $0.stop.node == stop.node ? $0 : nil }
         let isBeginning = query.wantsAllParts || request.bytes.count == request.file.length.bytes
         let visit = Visit(

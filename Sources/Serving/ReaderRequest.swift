@@ -76,6 +76,7 @@ public struct ReaderRequest: Sendable {
         (self.query, self.file, self.reader, self.traits) = (query, file, reader, traits)
         self.query.isCrawler = traits.contains(.crawls)
         self.query.keepsScheme = traits.contains(.keepsScheme)
+        self.query.takesFillingCopy = true
     }
 
     public var bytes: Range<Int64> { query.bytes ?? 0..<file.length.bytes }
@@ -113,4 +114,7 @@ public struct ReaderRequest: Sendable {
     }
 
     static let longestWaitForCopy = Duration.seconds(10)
+    /// How long a reader waits for a piece of a filling copy. Before its first byte, it then goes to another holder in less time
+    /// than players allow. Later, its download is broken off.
+    public static let patienceForPieces = (first: Duration.seconds(8), later: Duration.seconds(60))
 }

@@ -30,6 +30,8 @@ indirect enum SimulationEvent {
     case synchronised(PieceFetchID, FileID, Range<Int>, Run)
     /// A transfer has sent no bytes for so long that its receiver gives up.
     case stalled(TransferID)
+    /// A reader's transfer looks again whether the next piece of a filling copy has arrived.
+    case piecesDue(TransferID)
     case client(ClientID, at: Int)
     case answered(ClientID, VirtualClient.Outcome)
     /// The public server reports the nodes that it redirects clients to.
@@ -70,7 +72,8 @@ extension SimulationEvent {
             index
         case .arrived(let arrival):
             if case .node(let run, _) = arrival.sink { run.node } else { nil }
-        case .sliceBegins, .uplink, .stalled, .answered, .gaveUp, .restart, .posting, .withdrawal, .demand, .crowd,
+        case .sliceBegins, .uplink, .stalled, .piecesDue, .answered, .gaveUp, .restart, .posting, .withdrawal, .demand,
+            .crowd,
             .crowdMember, .fault, .faultEnds:
             nil
         }

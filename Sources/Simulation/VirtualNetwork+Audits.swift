@@ -25,7 +25,7 @@ extension VirtualNetwork {
         }
         let size = ByteCount(request.posting.geometry.bytes(ofBlock: request.proof.block).count) + AuditRequest.margin
         var then = inconclusive
-        if isServing(request.posting.file, at: holder, to: run.node),
+        if isServing(request.posting.file, at: holder, to: run.node, mayWait: true),
             reserve(size + head, for: .serving, at: currentRun(of: holder))
         {
             let outcome: AuditOutcome = nodes[holder].honesty == .sendsBadPieces ? .wrongBytes : .passed
@@ -39,8 +39,10 @@ extension VirtualNetwork {
         pay(.init(size: head, kind: .replication, then: then, delay: roundTrip * 2), at: run)
     }
 
-    mutating func isServing(_ file: FileID, at holder: Int, to reader: Int) -> Bool {
+    mutating func isServing(_ file: FileID, at holder: Int, to reader: Int, mayWait: Bool = false) -> Bool {
         nodes[holder].acceptsClients && canReach(holder, from: reader)
-            && nodes[holder].process?.publicServer.router[file]?.own == .complete
+            && nodes[holder].process?.publicServer.router[file].map {
+                $0.own == .complete || mayWait && $0.own.isGrowing
+            } == true
     }
 }

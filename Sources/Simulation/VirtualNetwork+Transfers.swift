@@ -40,6 +40,8 @@ struct VirtualTransfer {
     var copy: (grant: CopyGrant, firstPiece: Int)?
     /// For a response to a reader of a topology.
     var ticket: ReaderQuotas.Ticket?
+    /// Set if it has begun at a copy that lacked some of its pieces.
+    var filling: Filling?
 
     var kind: TrafficClass {
         switch sink {
@@ -97,7 +99,7 @@ extension VirtualNetwork {
             let route = nodes[index].process?.publicServer.router[file]
         else { return schedule(.fetchEnded(id, .unavailable, sink), after: back) }
         let isBegun =
-            route.own.covers(pieces, of: PieceGeometry(length: route.length))
+            route.own.covers(PieceGeometry(length: route.length).bytes(of: pieces))
             && begin(.node(sink, id), file, pieces, length: route.length, at: currentRun(of: index))
         if !isBegun { schedule(.fetchEnded(id, .unavailable, sink), after: back) }
     }
@@ -123,7 +125,13 @@ extension VirtualNetwork {
             settleCopy(transfer)
             return false
         }
-        checkServing(file, pieces, from: source, toClient: transfer.kind == .serving)
+        let copy = nodes[source.node].process?.publicServer.router[file]?.own
+        if purpose == .reader, copy?.isGrowing == true, copy?.covers(range) == false {
+            transfer.filling = .init(sentAt: now)
+        }
+        checkServing(
+            file, transfer.filling == nil ? pieces : pieces.prefix(0), from: source, toClient: transfer.kind == .serving
+        )
         numbers += 1
         let id = TransferID(number: numbers)
         switch sink {
@@ -175,11 +183,16 @@ extension VirtualNetwork {
 
     // MARK: Sending
 
-    private mutating func paySlice(of id: TransferID) {
+    mutating func paySlice(of id: TransferID) {
         guard var transfer = transfers[id] else { return }
         guard isWanted(transfer) else { return settle(id) }
         var count = 1
         if case .client = transfer.sink { count = max(1, transfer.pieces.count / Self.clientSlices) }
+        if transfer.filling != nil {
+            count = piecesAtHand(for: id, atMost: count)
+            guard count > 0 else { return }
+            transfer.filling = .init(sentAt: now, hasBegun: true)
+        }
         let isLast = transfer.pieces.count <= count
         transfer.inFlight = transfer.pieces.prefix(count)
         transfer.pieces = transfer.pieces.dropFirst(count)
@@ -364,19 +377,6 @@ extension VirtualNetwork {
         case .node(let run, let fetch):
             isRunning(run) && nodes[run.node].process?.publicServer.fetches.contains(fetch) == true
         case .client(let client): clients[client].map { $0.outcome == nil } ?? false
-        }
-    }
-}
-
-extension RoutingFile.OwnCopy {
-    /// Whether the node has these pieces, as far as its public server knows.
-    func covers(_ pieces: Range<Int>, of geometry: PieceGeometry) -> Bool {
-        let bytes = geometry.bytes(of: pieces)
-        return switch self {
-        case .none: false
-        case .complete: true
-        case .filling(_, let has):
-            has.contains { $0.lowerBound <= bytes.lowerBound && bytes.upperBound <= $0.upperBound }
         }
     }
 }

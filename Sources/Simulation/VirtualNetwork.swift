@@ -250,6 +250,7 @@ struct VirtualNetwork {
         case .synchronised(let fetch, let file, let pieces, let run):
             synchronised(fetch, file, pieces, at: run)
         case .stalled(let id): stalled(id)
+        case .piecesDue(let id): paySlice(of: id)
         case .client(let id, let index): arrive(id, at: index)
         case .answered(let id, let outcome): conclude(id, outcome)
         case .tally(let run): tally(run)

@@ -289,6 +289,7 @@ final class TestRequestHandler: EdgeBackend {
     let joinAnswer = Mutex((status: 200, body: Array("welcome".utf8)))
     let onResolve = Mutex<(@Sendable (FileID) -> Void)?>(nil)
     let lookUps = Mutex(0)
+    let awaited = Mutex<[Int64]>([])
     let delay = Mutex<(@Sendable () async -> Void)?>(nil)
     let outcome = Mutex(LookUpOutcome.settled)
     let kept = Mutex<Manifest?>(nil)
@@ -312,6 +313,8 @@ final class TestRequestHandler: EdgeBackend {
         await delay.withLock { $0 }?()
         return outcome.withLock { $0 }
     }
+
+    func readerWaits(at offset: Int64, of file: FileID) { awaited.withLock { $0.append(offset) } }
 
     func manifest(of file: FileID) async -> Manifest? {
         kept.withLock { $0 }

@@ -242,7 +242,7 @@ struct ServingTests {
         #expect(response.status == 204)
         #expect(
             response["Access-Control-Allow-Headers"]
-                == "Range, If-Range, If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since")
+                == "Range, If-Range, If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since, *")
         await world.stop()
     }
 }

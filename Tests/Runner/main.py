@@ -29,7 +29,7 @@ SENSITIVE_SCENES = {
     # A debug build needs a whole processor to finish this crowd's handshakes within the node's time limit.
     ("resources", "crowd"),
     # A publisher measures its friends, and rightly keeps its readers from one that lacks processor time.
-    ("clients", "light"), ("clients", "heavy"), ("reach", "broken_downloads"),
+    ("clients", "light"), ("clients", "heavy"), ("reach", "broken_downloads"), ("newcomer", "package"),
 }  # fmt: skip
 
 

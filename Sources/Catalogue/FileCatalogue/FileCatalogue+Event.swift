@@ -82,6 +82,8 @@ extension FileCatalogue {
         /// A client asks this node for a file that is not in the routing table. The catalogue returns `resolved` when
         /// it has looked for the file.
         case wanted(FileID)
+        /// A reader waits for the byte at this offset of a copy that is filling.
+        case awaited(FileID, offset: Int64)
         /// This node has not run for a while, as in a suspended machine, and may have missed withdrawals.
         case wasSuspended
         /// The networks with which this node has merged into others. Must come before `start`, and before each merge.

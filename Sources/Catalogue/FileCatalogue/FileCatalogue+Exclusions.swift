@@ -56,12 +56,12 @@ extension FileCatalogue {
         if member == nil, files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }
     }
 
-    /// The copies that can be audited: other members' complete copies of files that this node has too. Only files for
+    /// The copies that can be audited: other members' copies of files that this node has too. Only files for
     /// the whole network are included, because any member may be asked to audit a copy. Of many files, a sample is taken.
     public var auditableCopies: [(posting: Posting, announcement: HolderAnnouncement)] {
         files.sample(.stored, at: now).flatMap { file -> [(posting: Posting, announcement: HolderAnnouncement)] in
             guard let route = route(of: file), route.isAuditable, let entry = files[file] else { return [] }
-            return entry.heard.filter { $0.state == .complete && $0.holder != own }
+            return entry.heard.filter { [.complete, .filling].contains($0.state) && $0.holder != own }
                 .map { (route.posting, $0.announcement.value) }
         }
     }

@@ -51,6 +51,7 @@ extension FileCatalogue {
         }
         route.isClaimedByMember =
             posting.publisher == own && shown.contains { $0.value.publisher != own && mayHold($0.value) }
+        route.isGrowing = route.own != .none && route.own != .complete && downloads[file]?.isGrowing == true
         return .offered(route)
     }
 

@@ -92,6 +92,7 @@ extension FileCatalogue {
     /// Updates the file's placement and download after a holder's state has changed.
     private mutating func holderChanged(_ file: FileID, _ holder: NodeID, _ state: HolderAnnouncement.State) {
         files[file]?.placement?.offers.remove(holder)
+        if state != .gone, files[file]?.isPublisher(holder) != true { downloads.absentPeers.remove(holder) }
         switch state {
         case .filling: downloads[file]?.swarm.add(holder, isWhole: false, at: now)
         case .complete, .leaving: downloads[file]?.swarm.add(holder, isWhole: true, at: now)

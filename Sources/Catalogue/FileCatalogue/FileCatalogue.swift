@@ -171,6 +171,7 @@ public struct FileCatalogue: Sendable {
         case .allow(let denial): allow(denial)
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
+        case .awaited(let file, let offset): readerWaits(at: offset, of: file)
         case .copiesWanted(let files): hastenCopies(of: files)
         case .broughtAlong(let files, let member): noteBytes(of: files, at: member)
         case .wasSuspended: makeSureOfCopies()

@@ -102,6 +102,8 @@ public struct FileRoute: Equatable, Sendable {
     public let isBlocked: Bool
     /// Whether this node would hold the file for another publisher if it withdrew its own posting.
     public internal(set) var isClaimedByMember = false
+    /// Whether this node's copy is filling, and has a source for the rest.
+    public internal(set) var isGrowing = false
 
     /// - Parameter audience: the nodes that may serve the file. By default, these are the nodes that `posting` allows.
     ///   Other publishers may allow more.

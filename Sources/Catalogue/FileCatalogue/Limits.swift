@@ -45,7 +45,7 @@ extension FileCatalogue {
         /// Withdrawals in memory. Beyond: the oldest one of the publisher with the most is archived on disk. This node's
         /// own withdrawals go last.
         public var withdrawals = 10_000
-        /// Withdrawals in memory of one publisher other than this node. Beyond: its oldest is archived.
+        /// Withdrawals in memory of one publisher. Beyond: its oldest is archived.
         public var withdrawalsPerPublisher = 1000
         /// Remembered withdrawals of one file. Beyond: a new withdrawal is ignored, unless it is this node's own or
         /// voids a posting known here. In these two cases, it displaces a withdrawal that voided no known posting. If

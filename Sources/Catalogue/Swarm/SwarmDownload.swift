@@ -8,6 +8,8 @@ internal import Primitives
 /// fetches all other runs from the rest of the group, its *peers*, as soon as a peer's bitfield shows that the peer has
 /// them. If a peer sends no bitfield or stops making progress, the others take over its runs. If necessary, a single
 /// member takes over all runs. So no member waits for ever, and the publisher sends almost nothing twice.
+///
+/// The pieces that readers wait for come first.
 public struct SwarmDownload: Sendable {
     struct Source: Sendable {
         enum Role: Sendable {
@@ -20,10 +22,14 @@ public struct SwarmDownload: Sendable {
         let id: NodeID
         var role: Role
         var underWay = 0
+        /// The fetches from it that have ended well.
+        var finished = 0
         var failures = 0
         var restsUntil: Instant
         /// Whether the source sent a wrong piece or an invalid bitfield.
         var isExcluded = false
+        /// Whether this peer is waited for although it has sent no bitfield yet.
+        var isExpected = true
         /// When the source's bitfield last grew.
         var grewAt: Instant
         var pollAt: Instant
@@ -43,16 +49,17 @@ public struct SwarmDownload: Sendable {
     private(set) var group: [NodeID]
     private(set) var have: Bitfield
     /// Pieces that this node has or is fetching.
-    private var closed: Bitfield
+    private(set) var closed: Bitfield
     private(set) var pieceFetches: [PieceFetch] = []
     /// In ascending order.
     private(set) var sources: [Source] = []
     private var began: Instant
-    private let runLength: Int
+    let runLength: Int
     /// The run to check first: this node has all earlier runs.
-    private var firstOpenRun = 0
+    private(set) var firstOpenRun = 0
     private var lastStored: Instant
     private var longestWait = Duration.zero
+    var readers = WaitingReaders()
 
     init(
         own: NodeID, group: [NodeID], geometry: PieceGeometry, have: Bitfield, at now: Instant
@@ -77,6 +84,7 @@ public struct SwarmDownload: Sendable {
     mutating func add(_ id: NodeID, isWhole: Bool, at now: Instant) {
         guard id != own else { return }
         if let index = index(of: id) {
+            sources[index].isExpected = true
             if isWhole, case .peer = sources[index].role {
                 note(Bitfield(count: have.count, full: true), of: id, at: now)
             }
@@ -103,6 +111,17 @@ public struct SwarmDownload: Sendable {
         }
     }
 
+    /// The peers that have not turned up within `joinPatience`, probably because they have declined the file.
+    func absentPeers(at now: Instant) -> [NodeID] {
+        guard now >= began + Constants.joinPatience else { return [] }
+        return sources.compactMap { if case .peer(nil) = $0.role { $0.id } else { nil } }
+    }
+
+    /// Takes over the runs of these peers at once, until they turn up.
+    mutating func doWithout(_ peers: Set<NodeID>) {
+        for index in sources.indices where peers.contains(sources[index].id) { sources[index].isExpected = false }
+    }
+
     /// Removes a member that is no longer a holder.
     mutating func remove(_ id: NodeID) {
         guard let index = index(of: id), !sources[index].isExcluded else { return }
@@ -127,8 +146,8 @@ public struct SwarmDownload: Sendable {
         }
         let new = pieces.setCount - (known?.setCount ?? 0)
         if known == nil || new > 0 {
-            // The peer is asked again when it should have another full run of pieces.
-            let pause = (now - sources[index].grewAt) * runLength / max(1, new)
+            // The peer is asked again when it should have another full run of pieces, or one piece for a reader.
+            let pause = (now - sources[index].grewAt) * (readers.areHere(at: now) ? 1 : runLength) / max(1, new)
             sources[index].grewAt = now
             sources[index].pollPause = min(max(Constants.shortestPoll, pause), Constants.longestPoll)
         } else {
@@ -190,6 +209,7 @@ public struct SwarmDownload: Sendable {
     mutating func stored(_ pieces: Range<Int>, by fetch: PieceFetchID, at now: Instant) {
         guard let flight = pieceFetches.first(where: { $0.id == fetch }) else { return }
         have.insert(pieces.clamped(to: flight.pieces))
+        readers.release(from: have)
         if now - lastStored >= Constants.patience { hurryPolls(at: now) }
         longestWait = max(longestWait, now - lastStored)
         lastStored = now
@@ -213,7 +233,7 @@ public struct SwarmDownload: Sendable {
         guard let index = index(of: flight.source) else { return flight }
         sources[index].underWay -= 1
         switch outcome {
-        case .finished: sources[index].failures = 0
+        case .finished: (sources[index].failures, sources[index].finished) = (0, sources[index].finished + 1)
         case .unavailable, .failed: failed(flight.source, at: now)
         case .corrupt: sources[index].isExcluded = true
         case .unwritable: break
@@ -238,8 +258,8 @@ public struct SwarmDownload: Sendable {
         return peers
     }
 
-    /// The next run to fetch and its source, or `nil` if nothing can be fetched now. The runs that are assigned to this
-    /// node come first, because the rest of the group waits for them.
+    /// The next run to fetch and its source, or `nil` if nothing can be fetched now. After the pieces for readers come the runs
+    /// that are assigned to this node, because the rest of the group waits for them.
     /// - Parameter origins: the file's publishers. Nothing is fetched from them as long as another holder of the
     ///   complete file can be used.
     func next(
@@ -253,11 +273,15 @@ public struct SwarmDownload: Sendable {
         }
         guard !ready.isEmpty else { return nil }
         let hasCopy = usable.contains { $0.isWhole && $0.restsUntil <= now && !origins.contains($0.id) }
-        let whole = mostToSpare(of: hasCopy ? ready.filter { !origins.contains($0.id) } : ready, member)
+        let senders = hasCopy ? ready.filter { !origins.contains($0.id) } : ready
+        let whole = mostToSpare(of: senders.filter { $0.underWay < pace(of: $0, at: now) }, member)
         let present = group.filter { id in
             id == own || usable.contains { $0.id == id && !hasDroppedOut($0, at: now) }
         }
         let peers = usable.filter { $0.failures < 2 && $0.hasSome }
+        if let urgent = nextForReaders(among: ready, present: present, whole: mostToSpare(of: senders, member)) {
+            return urgent
+        }
         guard whole != nil || !peers.isEmpty else { return nil }
         let shift = (group.firstIndex(of: own) ?? 0) * runCount / group.count
         var best: (rarity: Int, turn: Int, pieces: Range<Int>, source: NodeID)?
@@ -327,7 +351,7 @@ public struct SwarmDownload: Sendable {
 
     private var runCount: Int { (geometry.count + runLength - 1) / runLength }
 
-    private func pieces(of run: Int) -> Range<Int> {
+    func pieces(of run: Int) -> Range<Int> {
         run * runLength..<min((run + 1) * runLength, geometry.count)
     }
 
@@ -341,7 +365,7 @@ public struct SwarmDownload: Sendable {
 
     /// The member that fetches a run from a whole holder. The runs are assigned to the members of the group in turn.
     /// The runs of absent members are assigned to the present members in turn.
-    private func owner(of run: Int, among present: [NodeID]) -> NodeID {
+    func owner(of run: Int, among present: [NodeID]) -> NodeID {
         let first = group[run % group.count]
         return present.contains(first) ? first : present[run / group.count % present.count]
     }
@@ -354,7 +378,7 @@ public struct SwarmDownload: Sendable {
         guard source.failures < 2 else { return true }
         switch source.role {
         case .whole: return false
-        case .peer(nil): return now >= began + Constants.joinPatience
+        case .peer(nil): return !source.isExpected || now >= began + Constants.joinPatience
         case .peer(let pieces?): return !pieces.isFull && now >= source.grewAt + patience
         }
     }

@@ -1,7 +1,13 @@
 // The one rule for secrets in posted folders and in the folders of sources. See Sources/Decisions/0077-Secrets-in-folders.md.
 extension Privacy {
     /// The reasons that this rule gives. The owner can overrule them.
-    public static let secrets: [Privacy] = [.privateKey, .passwords, .database]
+    public static let secrets: [Privacy] = [.privateKey, .passwords, .database, .privateFolder]
+
+    /// A source's path up to its first folder that is named `private`; nil if it has none. Programs keep there what only their
+    /// own code may give out.
+    public static func privateFolder(among folders: some Collection<String>) -> [String]? {
+        folders.firstIndex { $0.lowercased() == "private" }.map { Array(folders[...$0]) }
+    }
 
     /// Nil unless the file seems to be a private key, to have passwords, or to have the content of a database.
     /// - Parameters:

@@ -22,6 +22,9 @@ public protocol EdgeBackend: Sendable {
     /// about to be redirected to one of the holders, or has come back from one. Returns at once.
     func redirecting(to holders: [NodeID], _ size: ByteCount)
 
+    /// Has the piece with this byte of a filling copy fetched first. Returns at once.
+    func readerWaits(at offset: Int64, of file: FileID)
+
     /// The piece hashes of a file, if this node has them.
     func manifest(of file: FileID) async -> Manifest?
 

@@ -4,8 +4,10 @@ import NIOCore
 import Overlay
 public import Primitives
 import Routing
+import Serving
 
-/// The bytes of a file that are not in the node's own folder: they are in a source's folder, or pass through a cache.
+/// The bytes of a file that are not all in the node's own folder: they are in a source's folder, pass through a cache, or
+/// are still being copied.
 /// `wanted` is all that a reader takes, in its order.
 public protocol FileBody: Sendable {
     /// An open file whose first byte is the one at `start`, and which can be sent until `end`. The caller closes it.
@@ -65,6 +67,8 @@ final class RemoteBody {
     static let timeouts = (withOthers: TimeAmount.seconds(3), alone: TimeAmount.seconds(25))
 
     private let remote: any FileBody
+    /// The same, if it is this node's own copy.
+    let copy: FillingCopy?
     private let request: FileRequest
     private let timeout: TimeAmount
     private var arrived: FileBody.OpenPart?
@@ -74,13 +78,13 @@ final class RemoteBody {
     private var end: Int64 = 0
 
     init(_ remote: any FileBody, for request: FileRequest, mayRedirect: Bool) {
-        (self.remote, self.request, timeout) = (
-            remote, request, mayRedirect ? Self.timeouts.withOthers : Self.timeouts.alone
-        )
+        (self.remote, self.request, copy) = (remote, request, remote as? FillingCopy)
+        let usual = mayRedirect ? Self.timeouts.withOthers : Self.timeouts.alone
+        timeout = copy == nil ? usual : min(usual, TimeAmount(ReaderRequest.patienceForPieces.first))
     }
 
-    /// Whether the bytes come over the network, and not from a source's folder.
-    var isFetched: Bool { !remote.mayChange }
+    /// Whether the bytes come over the network for this reader.
+    var isFetched: Bool { !remote.mayChange && copy == nil }
 
     /// How many bytes from this offset on can be sent; nil if they will never come. If none, `resume` is called later.
     /// Replaces `file` when the next part is needed.
@@ -96,10 +100,12 @@ final class RemoteBody {
             return 0
         }
         file?.close()
-        file = try? OutgoingFile(
-            request.file.id, part.descriptor, length: part.end - part.start, isFilling: false,
-            isWatched: remote.mayChange,
-            remote.mayChange ? ChangeWatch(body: remote) : nil)
+        file =
+            try? copy?.outgoing(part)
+            ?? OutgoingFile(
+                request.file.id, part.descriptor, length: part.end - part.start, isFilling: false,
+                isWatched: remote.mayChange,
+                remote.mayChange ? ChangeWatch(body: remote) : nil)
         file?.start = part.start
         end = part.end
         return file == nil ? nil : end - offset

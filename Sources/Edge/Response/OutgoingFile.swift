@@ -14,7 +14,7 @@ struct OutgoingFile {
     var start: Int64 = 0
     private let id: FileID
     /// Whether pieces of the file are still being written. If so, verified bytes are not verified again after each
-    /// change, because the receiver verifies all bytes itself.
+    /// change.
     private let isFilling: Bool
     /// Nil to send the bytes unverified.
     private let verification: (any OutgoingPieceVerifier)?

@@ -129,7 +129,7 @@ extension Connection {
             $0.write(field: "Access-Control-Allow-Methods: ", "GET, HEAD")
             $0.write(
                 field: "Access-Control-Allow-Headers: ",
-                "Range, If-Range, If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since")
+                "Range, If-Range, If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since, *")
             $0.write(field: "Access-Control-Max-Age: ", "86400")
         }
     }

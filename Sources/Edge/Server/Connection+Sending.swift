@@ -117,9 +117,10 @@ extension Connection {
         return DownloadTimer(isBehindProxy: isFromProxy, at: services.now())
     }
 
-    /// Nil if the file is in the node's own folder.
+    /// Nil if all that the node has of the file is in its own folder.
     func body(for request: FileRequest) -> (any FileBody)? {
         request.compressed ?? request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
+            ?? (request.signer == nil && request.file.own.isGrowing ? FillingCopy(of: request.file.id, shared) : nil)
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {

@@ -82,7 +82,7 @@ final class FileResponseSender: RoundMember {
     private var shared: SharedServerState { connection.shared }
     private var allowance: LockedAllowance { connection.services.allowance }
     /// Whether this is a posted file that the disk should have.
-    private var isOnDisk: Bool { remote == nil }
+    private var isOnDisk: Bool { remote == nil || remote?.copy != nil }
 
     /// Whether the connection is still sending this response.
     private var isCurrent: Bool {

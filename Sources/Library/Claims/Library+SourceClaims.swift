@@ -9,27 +9,26 @@ struct SourceRow: Sendable {
     /// The percent-encoded path, with the source's name.
     let key: String
     let file: FileID
+    let terms: Terms
     let details: String
-
-    init(_ key: String, file: FileID, details: String) {
-        (self.key, self.file, self.details) = (key, file, details)
-    }
 }
 
 // The claims of sources. Their keys are those of `SourceRow`.
 extension Library {
-    /// Posts a source's file without copies, in place of its path's earlier one.
+    /// Posts a source's file, in place of its path's earlier one.
     /// - Parameter storesBytes: false if the node has the same content already.
     func post(_ file: IngestedFile, as row: SourceRow, mediaType: String, storesBytes: Bool) async throws {
-        let claim = Claim(on: row.file, atSource: row.key, mediaType: mediaType, since: now())
+        let claim = Claim(on: row.file, atSource: row.key, mediaType: mediaType, terms: row.terms, since: now())
         let others = try await reconciler.admit(
             [Arrival(file: file, link: nil, claim: claim)], storesBytes: storesBytes
         ) {
             change in
             try change.write(row, atSource: row.key)
             let claims = try change.database.claims(on: row.file)
-            guard !claims.contains(where: { $0.owner == claim.owner && $0.key == claim.key && !$0.isWithdrawn }) else {
-                return
+            if var known = claims.first(where: { $0.owner == claim.owner && $0.key == claim.key && !$0.isWithdrawn }) {
+                known.terms.expires = claim.terms.expires
+                if claim.terms.copies == nil { known.terms.copies = nil }
+                return claims.contains(known) ? () : try change.save(known)
             }
             var claim = claim
             claim.namesOwner = claims.linksMustName(claim.owner)
@@ -101,12 +100,12 @@ extension Transaction {
 }
 
 extension Claim {
-    init(on file: FileID, atSource key: String, mediaType: String, since: WallTime) {
+    init(on file: FileID, atSource key: String, mediaType: String, terms: Terms = Terms(copies: 0), since: WallTime) {
         let (owner, path) = Self.ownerAndPath(inSourceKey: key)
         let name =
             TreePath.segments(of: String(path.prefix { $0 != "?" })).last.flatMap { PercentEncoding.decode($0) } ?? path
         self.init(
-            on: file, by: owner, .source, key: path, name: name, mediaType: mediaType, terms: Terms(copies: 0),
+            on: file, by: owner, .source, key: path, name: name, mediaType: mediaType, terms: terms,
             since: since)
     }
 

@@ -145,7 +145,7 @@ extension Library {
         for paths in sources.all where paths.pieces.source.embed == nil && files[paths.name] != nil {
             let shared = await paths.records.filter {
                 ($1.wantsCopies != false || isMirrored(PercentEncoding.decode($0) ?? $0)) && $1.allowsStale != false
-                    && !$0.contains("?")
+                    && !$0.contains("?") && $1.expires == nil
             }
             let byPath = shared.sorted { $0.key < $1.key }.map { (TreePath.composed(SourcePaths.segments(of: $0)), $1) }
             files[paths.name] = Dictionary(byPath) { first, _ in first }.filter { $0.key.utf8.count <= TreePath.limit }

@@ -54,11 +54,9 @@ final class SecretSurvey: Sendable {
         state = Mutex(State(findings: stored ?? Findings(), saved: stored ?? Findings()))
     }
 
-    /// Whether a source may go on serving a secret at a path, given the time of the file's last change.
-    func inheritance(of source: String, at place: String) -> @Sendable (String, WallTime) -> Bool {
-        guard let folder = state.withLock({ $0.findings.sources[source] }), folder.place == place else {
-            return { _, _ in false }
-        }
+    /// Whether a source may go on serving a secret at a path, given the time of the file's last change. Nil for a new source.
+    func inheritance(of source: String, at place: String) -> (@Sendable (String, WallTime) -> Bool)? {
+        guard let folder = state.withLock({ $0.findings.sources[source] }), folder.place == place else { return nil }
         return { path, changed in
             changed.milliseconds <= folder.servedUntil
                 && folder.secrets.map { $0.count > Self.pathLimit || $0.contains(path) } ?? true

@@ -10,7 +10,8 @@ final class SourceSecrets: Sendable {
     struct Terms: Sendable {
         var choices: [PathChoice] = []
         /// Whether the file at a path, last changed at this time, was served before sources held secrets back.
-        var isInherited: @Sendable (String, WallTime) -> Bool = { _, _ in false }
+        /// Nil for a newer source.
+        var isInherited: (@Sendable (String, WallTime) -> Bool)?
     }
 
     typealias Lookup = @Sendable (_ source: String, _ folder: String) -> Terms
@@ -36,8 +37,17 @@ final class SourceSecrets: Sendable {
             let paths = (given == segments ? [segments] : [segments, given]).map { TreePath.composed([source] + $0) }
             let choices = paths.compactMap(terms.choices.includes)
             guard choices.isEmpty else { return choices.contains(false) ? .excluded : nil }
-            return terms.isInherited(paths[0], file.changedAt) ? nil : try secret(in: file, called: segments.last ?? "")
+            guard terms.isInherited?(paths[0], file.changedAt) != true else { return nil }
+            guard Privacy.privateFolder(among: segments.dropLast()) == nil else { return .privateFolder }
+            return try secret(in: file, called: segments.last ?? "")
         }
+    }
+
+    /// Whether a folder has no index page, and is in none. The names of its subfolders may be secret too.
+    func hides(folder segments: [String]) -> Bool {
+        guard Privacy.privateFolder(among: segments) != nil else { return false }
+        let terms = lookUp(source, folder)
+        return !(terms.choices.includes(TreePath.composed([source] + segments)) ?? (terms.isInherited != nil))
     }
 
     private func secret(in file: SourceFile, called name: String) throws(StorageError) -> Privacy? {

@@ -48,7 +48,9 @@ extension Library: PathBackend {
         guard let source = sources.settings[name] else { return try await file(inTreeAt: request) }
         let wish = try wish(for: request, in: source, mustBePosted: mustBePosted)
         let paths = try await sources.paths(of: name)
-        guard var file = try await paths.file(for: wish) else { return nil }
+        let isPlaylist = source.streamPart(at: wish.key) == .playlist
+        guard !isPlaylist || !mustBePosted, var file = try await paths.file(for: wish) else { return nil }
+        if isPlaylist, wish.wantsBytes { await paths.note(viewer: request.client, of: file, at: wish.key) }
         let isForAll = request.head.method == .get && [nil, "bytes=0-"].contains(request.head.value(of: "range"))
         if isForAll, !mustBePosted, !file.isBound, case .unposted(let unposted) = file.content,
             unposted.length > PathFile.smallLimit, unposted.length <= SourcePaths.longestAwaited,
@@ -60,7 +62,9 @@ extension Library: PathBackend {
             guard let later = try await paths.file(for: wish) else { return nil }
             file = later
         }
-        if isForAll, !mustBePosted, await paths.waitInCrowd(for: file, at: wish.key, from: request.client) {
+        if wish.wantsBytes, !mustBePosted,
+            await paths.join(readersOf: file, at: wish.key, from: request.client, wantsAll: isForAll)
+        {
             guard let later = try await paths.file(for: wish) else { return nil }
             file = later
         }

@@ -56,7 +56,11 @@ extension Library {
         guard sources.settings[name] != nil else { return (view, []) }
         let paths = try await sources.paths(of: name)
         let (origin, bucket, end) = (paths.pieces.origin, paths.pieces.bucket, ContinuousClock.now + .seconds(3))
-        let remarks = Task { isNew ? await origin.remarks() : [] }
+        let remarks = Task {
+            guard isNew else { return [String]() }
+            async let isLive = source.live == true ? false : origin.hasLivePlaylist()
+            return await origin.remarks() + (isLive ? ["It has a playlist without an end. " + StreamPart.advice] : [])
+        }
         await Task { if let bucket { await bucket.check() } else { await paths.checkHealth() } }.wait(until: end)
         let (records, health) = await (paths.records.values, paths.health)
         (view.files, view.size) = (records.count, records.reduce(.zero) { $0 + $1.length })

@@ -1,3 +1,4 @@
+import Claims
 import Operations
 import Primitives
 
@@ -71,5 +72,6 @@ struct SourceHealth: Sendable {
         -> String
     {
         "The source “\(name)” \(verb) “\(key.excerpt)”: \(failure.reason); \(failure.advice ?? "check \(place)")."
+            + (failure.cause == .private && LivePlaylist.isPlaylist(key) ? " " + StreamPart.advice : "")
     }
 }

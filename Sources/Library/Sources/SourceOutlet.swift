@@ -16,8 +16,11 @@ protocol SourceOutlet: Sendable {
     func tie(_ file: FileID, to reading: OriginReading, of source: String) async throws
     /// Returns false if it has to be tried again.
     func save(_ changes: SourceChanges, of source: String) async -> Bool
-    /// How many more copies a crowd can hope for.
-    func missingCopies(of file: FileID?) async -> Int
+    /// Whether a crowd can hope for copies.
+    func hasHelpers() async -> Bool
+    /// See `SourceHost`.
+    func copies(of file: FileID) -> (whole: Int, filling: Int)
+    func needsHelp(withFileOf length: ByteCount) -> Bool
 }
 
 /// What a source has still to write to the database.
@@ -74,8 +77,11 @@ struct LibraryOutlet: SourceOutlet {
         }
     }
 
-    func missingCopies(of file: FileID?) async -> Int {
-        guard let snapshot = try? await library.node.recent() else { return 0 }
-        return min(snapshot.facts.replicas, snapshot.status().members.alive) - (file.map(host.copies) ?? 0)
+    func hasHelpers() async -> Bool {
+        guard let snapshot = try? await library.node.recent() else { return false }
+        return min(snapshot.facts.replicas, snapshot.status().members.alive) > 0
     }
+
+    func copies(of file: FileID) -> (whole: Int, filling: Int) { host.copies(of: file) }
+    func needsHelp(withFileOf length: ByteCount) -> Bool { host.needsHelp(withFileOf: length) }
 }

@@ -32,7 +32,8 @@ extension SourcePaths {
             if version.outcome != nil { Task { await conclude(version, at: key) } }
         } else {
             guard let posted = paths[key]?.posted else { return nil }
-            guard await outlet.stands(posted.record.file, at: key) else {
+            guard !posted.record.isAboutToExpire(at: clock.wallTime()), await outlet.stands(posted.record.file, at: key)
+            else {
                 if paths[key]?.posted?.demand === posted.demand { endPosted(key) }
                 return nil
             }
@@ -46,7 +47,8 @@ extension SourcePaths {
             file.note = watcher(of: key, posted.demand, posted.record.length, nil)
         }
         file.source = name
-        file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: isCurrent, at: clock.second)
+        let mayBeKept = isCurrent && pieces.source.streamPart(at: key) != .playlist
+        file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: mayBeKept, at: clock.second)
         return file
     }
 

@@ -22,6 +22,7 @@ extension SourcePaths {
             guard paths[key]?.postableAt.map({ $0 <= clock.now() }) == true else { return }
             pieces.note(version.reading.file, isWrong: false)
             paths[key]?.phase.noteRightContent()
+            guard pieces.source.streamPart(at: key) != .playlist else { return endPosted(key) }
             await post(hashed, of: version, at: key)
         case .failure(let failure):
             paths[key]?.version = nil
@@ -49,6 +50,8 @@ extension SourcePaths {
             posted.record.succeed(earlier.record)
             posted.demand = earlier.demand
         }
+        if pieces.source.live == true { posted.record.expires = clock.wallTime() + LivePlaylist.segmentLifetime }
+        if paysForCopies(posted, at: key) { posted.record.wantsCopies = true }
         paths[key]?.postableAt = nil
         changes.ended.removeAll { $0 == (key, id) }
         do {
@@ -79,15 +82,16 @@ extension SourcePaths {
     }
 
     func askForCopiesIfPaid(_ key: String) async {
-        guard let posted = paths[key]?.posted, !posted.hasAskedForCopies,
-            posted.demand.paysForCopies(of: posted.record.length),
-            !PathFile.isBound(Self.segments(of: key).last ?? ""),
-            CacheFields.canTravel(ownFields(of: posted.record.origin, at: key))
-        else { return }
+        guard let posted = paths[key]?.posted, !posted.hasAskedForCopies, paysForCopies(posted, at: key) else { return }
         paths[key]?.posted?.record.wantsCopies = true
         changes.records[key] = paths[key]?.posted?.record
         changes.wantedCopies[key] = posted.record.file
         await save()
+    }
+
+    private func paysForCopies(_ posted: Posted, at key: String) -> Bool {
+        posted.demand.paysForCopies(of: posted.record.length) && !PathFile.isBound(Self.segments(of: key).last ?? "")
+            && CacheFields.canTravel(ownFields(of: posted.record.origin, at: key))
     }
 
     // MARK: Ending
@@ -191,20 +195,23 @@ extension SourcePaths {
     /// Finds changes that no reader has asked for, and the end of a problem.
     /// - Parameter time: files that have not been read since then end.
     func maintain(endingUnreadSince time: WallTime) async {
-        let (now, habits) = (clock.now(), pieces.origin.habits)
+        let (now, wall, habits) = (clock.now(), clock.wallTime(), pieces.origin.habits)
         for (key, path) in paths {
-            if path.posted.map({ $0.record.readAt < time }) == true {
+            if let record = path.posted?.record, record.readAt < time || record.expires ?? .latest < wall {
                 end(key)
                 paths[key]?.phase.forgetFile()
+                if record.expires != nil, paths[key]?.isIdle == true { paths[key] = nil }
             }
             if path.isIdle, now - path.usedAt > Self.memory { paths[key] = nil }
         }
-        var due = paths.filter { $1.posted != nil && ($1.phase.awaitsConfirmation(at: now) || $1.isDistrusted) }.map(
+        var due = paths.filter {
+            $1.lasts && $1.phase.awaitsConfirmation(at: now) || $1.posted != nil && $1.isDistrusted
+        }.map(
             \.key)
         if nextCheck <= now {
             nextCheck = now + Self.checks.interval
             let unchecked = paths.filter {
-                $1.posted != nil && (!habits.isRemote || now - ($1.phase.askedAt ?? .zero) > Self.checks.after)
+                $1.lasts && (!habits.isRemote || now - ($1.phase.askedAt ?? .zero) > Self.checks.after)
             }
             due += unchecked.keys.prefix(habits.isRemote ? Self.checks.atOnce : .max)
         }

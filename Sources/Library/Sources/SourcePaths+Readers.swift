@@ -7,46 +7,80 @@ import Storage
 // Readers who wait for more than the origin: for copies, or for a file's ID.
 extension SourcePaths {
     struct Crowd {
-        let began: Instant
-        let firstReader: IPAddress
-        var copying: Task<Void, Never>?
+        var lastReader: (address: IPAddress, at: Instant)?
+        /// Ends when the readers need wait no longer.
+        var copying: (task: Task<Void, Never>, since: Instant)?
     }
 
     /// Two addresses within this time are a crowd, which waits at most as long.
     private static let crowdPatience = Duration.seconds(2)
+    /// If this node needs help, two addresses within this time are enough for copies.
+    private static let companyTime = Duration.seconds(60)
+    /// How long a crowd waits for further copies after the first.
+    private static let stragglerPatience = Duration.milliseconds(250)
+    private static let unhelpedMemory = Duration.seconds(600)
     /// Longer files cannot be copied in that time.
     static let longestAwaited = ByteCount.megabytes(100)
 
-    /// If a crowd asks for a file without copies, this node would send it to everybody. So all but the first reader wait a
-    /// moment, in which the copies can be made.
+    /// Has a file copied at once if its readers call for that. If a crowd asks for all of it, this node would send it to
+    /// everybody. So all but the first reader wait a moment, in which the copies can be made.
     /// - Returns: whether the reader has waited.
-    func waitInCrowd(for file: PathFile, at key: String, from client: IPAddress) async -> Bool {
-        guard let path = paths[key], let length = path.version?.routing.length ?? path.posted?.record.length else {
+    func join(readersOf file: PathFile, at key: String, from client: IPAddress, wantsAll: Bool) async -> Bool {
+        guard let path = paths[key] else { return false }
+        let now = clock.now()
+        paths[key]?.crowd.lastReader = (client, now)
+        if let last = path.crowd.lastReader, last.address != client, let length = lengthToCopy(of: file, at: key) {
+            if wantsAll, now - last.at < Self.crowdPatience, length <= Self.longestAwaited {
+                beginCopies(of: file, at: key)
+            } else if now - last.at < Self.companyTime,
+                (path.version?.demand ?? path.posted?.demand)?.isEarnest(about: length) == true,
+                outlet.needsHelp(withFileOf: length), await outlet.hasHelpers()
+            {
+                file.demandCopies()
+            }
+        }
+        guard wantsAll, let (task, since) = paths[key]?.crowd.copying, now - since < Self.crowdPatience else {
             return false
         }
-        let now = clock.now()
-        var crowd = path.crowd.flatMap { now - $0.began < Self.crowdPatience * ($0.copying == nil ? 1 : 5) ? $0 : nil }
-        if crowd?.copying == nil {
-            guard path.posted?.hasAskedForCopies != true, length > PathFile.smallLimit, length <= Self.longestAwaited,
-                !file.isBound, !PathFile.isBound(Self.segments(of: key).last ?? "")
-            else { return false }
-            crowd = crowd ?? Crowd(began: now, firstReader: client)
-            if client != crowd?.firstReader { crowd?.copying = Task { await waitForCopies(of: file, at: key) } }
-            paths[key]?.crowd = crowd
+        await task.value
+        return true
+    }
+
+    /// Nil if the file has asked for copies already, or other holders would not get its readers.
+    func lengthToCopy(of file: PathFile, at key: String) -> ByteCount? {
+        guard let path = paths[key], path.posted?.hasAskedForCopies != true, !file.isBound,
+            !PathFile.isBound(Self.segments(of: key).last ?? "")
+        else { return nil }
+        return (path.version?.routing.length ?? path.posted?.record.length).flatMap {
+            $0 > PathFile.smallLimit ? $0 : nil
         }
-        await crowd?.copying?.value
-        return crowd?.copying != nil
+    }
+
+    /// Readers wait for these.
+    func beginCopies(of file: PathFile, at key: String) {
+        guard paths[key]?.crowd.copying.map({ clock.now() - $0.since >= Self.crowdPatience * 5 }) ?? true else {
+            return
+        }
+        paths[key]?.crowd.copying = (Task { await waitForCopies(of: file, at: key) }, clock.now())
     }
 
     private func waitForCopies(of file: PathFile, at key: String) async {
-        let end = clock.now() + Self.crowdPatience
-        guard await outlet.missingCopies(of: nil) > 0 else { return }
-        // Without copies, this node could not serve the crowd well.
-        for _ in 0..<2 { file.note(.refused) }
-        while clock.now() < end,
-            await outlet.missingCopies(of: paths[key]?.posted.flatMap { $0.hasAskedForCopies ? $0.record.file : nil })
-                > 0
-        { try? await clock.sleep(for: .milliseconds(25)) }
+        var end = clock.now() + Self.crowdPatience
+        guard await outlet.hasHelpers() else { return }
+        file.demandCopies()
+        // Members that have not taken the last file will not take this one either.
+        if let last = unhelped, clock.now() - last.at < Self.unhelpedMemory, copies(at: last.key) == (0, 0) {
+            end = clock.now()
+        }
+        while case let (whole, filling) = copies(at: key), clock.now() < end, whole == 0 || filling > 0 {
+            if whole > 0 { end = min(end, clock.now() + Self.stragglerPatience) }
+            try? await clock.sleep(for: .milliseconds(25))
+        }
+        unhelped = copies(at: key) == (0, 0) ? (key, clock.now()) : nil
+    }
+
+    private func copies(at key: String) -> (whole: Int, filling: Int) {
+        paths[key]?.posted.map { outlet.copies(of: $0.record.file) } ?? (0, 0)
     }
 
     /// Hashes a file, if need be.
@@ -87,4 +121,9 @@ extension SourcePaths {
     private func record(of entry: FolderEntry, at folder: [String]) -> SourceRecord? {
         paths[([name] + folder + [entry.name]).map(PercentEncoding.encode).joined(separator: "/")]?.posted?.record
     }
+}
+
+extension PathFile {
+    /// Without copies, this node could not serve its readers well.
+    fileprivate func demandCopies() { for _ in 0..<2 { note(.refused) } }
 }

@@ -25,7 +25,8 @@ actor SourcePaths {
         var isDistrusted = false
         /// When the hashed version may be posted; nil while it is.
         var postableAt: Instant? = .zero
-        var crowd: Crowd?
+        var crowd = Crowd()
+        var stream: Stream?
         /// Since when the origin has answered only with a web page.
         var pageSince: Instant?
         /// Until then, the site is known to answer for the old link.
@@ -72,6 +73,8 @@ actor SourcePaths {
     var isSaving = false
     var isRetired = false
     var nextCheck = Instant.zero
+    /// The latest file for whose copies a crowd has hoped in vain.
+    var unhelped: (key: String, at: Instant)?
     private(set) var waiting: [String: [(until: Instant, reader: CheckedContinuation<PathPhase.Step?, Never>)]] = [:]
     /// One timer serves all who wait, since setting one takes longer than most look-ups in a folder.
     private var timer: (due: Instant, task: Task<Void, Never>)?
@@ -246,7 +249,8 @@ actor SourcePaths {
             segments: Self.segments(of: key), encoded: String(key.drop { $0 != "/" }.dropFirst()),
             known: isDistrusted ? nil : paths[key]?.version?.reading.file ?? record?.origin, device: record?.device,
             wantsBytes: wantsBytes, needsSureLength: needsSureLength,
-            isContinued: origin.habits.isEager && isPartlyCached(paths[key]))
+            isContinued: origin.habits.isEager && isPartlyCached(paths[key]),
+            streamPart: pieces.source.streamPart(at: key))
         var result: Result<Finding, OriginFailure>
         do {
             let finding = try await origin.lookUp(question)
@@ -264,14 +268,15 @@ actor SourcePaths {
         let answer = take(result, at: key, isDistrusted: isDistrusted)
         let step = paths[key]?.phase.answered(answer, origin.habits.timing, at: clock.now())
         for (_, reader) in waiting.removeValue(forKey: key) ?? [] { reader.resume(returning: step) }
-        guard paths[key]?.phase.hasLostFile == true else { return }
+        // A segment's copies expire without a message.
+        guard paths[key]?.phase.hasLostFile == true, paths[key]?.posted?.record.expires == nil else { return }
         end(key)
         await save()
     }
 
     private func take(_ result: Result<Finding, OriginFailure>, at key: String, isDistrusted: Bool) -> PathPhase.Answer
     {
-        guard case .success(.file(let reading, let terms, let presentation)) = result else {
+        guard case .success(.file(let reading, var terms, let presentation)) = result else {
             paths[key]?.lack = result
             switch result {
             case .failure(let failure) where failure.cause == .page:
@@ -285,6 +290,7 @@ actor SourcePaths {
             case .success(.file), .success(.folder), .success(.missing): return .absent(grace: Self.grace)
             }
         }
+        if pieces.source.streamPart(at: key) == .playlist, reading.inPlace == nil { terms = .live }
         var path = paths[key] ?? Path()
         (path.presentation, path.allowsStale, path.lack) = (presentation, terms.allowsStale, .failure(.changed))
         (path.pageSince, path.isGenerated) = (nil, reading.state.withLock(\.isGenerated))
@@ -364,6 +370,8 @@ actor SourcePaths {
 }
 
 extension SourcePaths.Path {
+    /// Whether it has a posted file that does not expire.
+    var lasts: Bool { posted != nil && posted?.record.expires == nil }
     /// Whether it can be forgotten.
     var isIdle: Bool { posted == nil && !phase.isAsking && version?.isBusy != true && postableAt != nil }
 }

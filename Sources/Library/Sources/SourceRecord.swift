@@ -1,3 +1,4 @@
+import Claims
 import Foundation
 public import Primitives
 public import Storage
@@ -36,6 +37,13 @@ struct SourceRecord: Codable, Sendable {
     var device: UInt64?
     /// Nil in records up to version 0.4.0, which may have cut a website's file to the length that `HEAD` stated.
     var isLengthSure: Bool?
+    /// Set for a segment of a live stream.
+    var expires: WallTime?
+
+    /// Whether a reader who is sent to another holder now might come too late.
+    func isAboutToExpire(at now: WallTime) -> Bool { expires.map { $0 < now + .seconds(15) } ?? false }
+
+    var terms: Terms { Terms(copies: wantsCopies == true ? nil : 0, expires: expires) }
 
     /// Whether the origin says that it still has these bytes.
     func describes(_ found: OriginFile) -> Bool {
@@ -51,7 +59,9 @@ struct SourceRecord: Codable, Sendable {
     }
 
     func row(at key: String) throws -> SourceRow {
-        SourceRow(key, file: file, details: String(decoding: try JSONEncoder().encode(self), as: UTF8.self))
+        SourceRow(
+            key: key, file: file, terms: terms, details: String(decoding: try JSONEncoder().encode(self), as: UTF8.self)
+        )
     }
 }
 

@@ -243,6 +243,9 @@ final class Demand: Sendable {
     /// Whether the rest of a file is worth fetching in order to post it. Crawlers and players take only a little.
     func paysForHashing(of length: ByteCount) -> Bool { state.withLock { $0.unserved > 1 || $0.sent >= length.bytes } }
 
+    /// Whether readers have wanted more than a look at a file.
+    func isEarnest(about length: ByteCount) -> Bool { state.withLock { $0.underWay + $0.sent >= length.bytes / 100 } }
+
     /// Copies cost this node one more download, so a file gets them with its third reader, or with the second whom only they could serve.
     func paysForCopies(of length: ByteCount) -> Bool {
         state.withLock { $0.unserved > 1 || length > PathFile.smallLimit && $0.underWay + $0.sent > 2 * length.bytes }

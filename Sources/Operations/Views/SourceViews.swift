@@ -32,6 +32,8 @@ public struct Source: Codable, Equatable, Sendable {
     public var embed: [String]?
     /// For how many seconds browsers may keep its files, whatever the origin says.
     public var lifetime: Int64?
+    /// True if it has live streams in the format HLS.
+    public var live: Bool?
 
     public enum Cookies: String, Codable, Sendable { case ignore, refuse }
 

@@ -16,10 +16,11 @@ public struct AuditRequest: Hashable, Sendable {
     /// reader's request by its range.
     public static let margin = ByteCount.kibibytes(4)
 
-    /// Returns nil if the arguments are not about the same file, or the holder's copy is not complete. Also returns nil
+    /// Returns nil if the arguments are not about the same file, or the holder has no copy for readers. Also returns nil
     /// if the file is private, or only some members may hold it.
     public init?(posting: Posting, announcement: HolderAnnouncement, proof: BlockProof, isAccusation: Bool = false) {
-        guard announcement.file == posting.file, announcement.state == .complete, posting.audience == .network,
+        guard announcement.file == posting.file, [.complete, .filling].contains(announcement.state),
+            posting.audience == .network,
             !posting.file.isPrivate, proof.fits(posting.geometry)
         else { return nil }
         self.posting = posting

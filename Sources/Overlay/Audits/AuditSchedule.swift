@@ -44,7 +44,7 @@ struct AuditSchedule: Sendable {
     /// Called when the holders of a file may have changed.
     mutating func note(_ route: FileRoute, at now: Instant) {
         guard route.isAuditable, due.map({ $0 > now + Self.firstPause.upperBound }) ?? true,
-            route.holders.contains(where: { $0.isComplete && nextAudits[$0.id] == nil })
+            route.holders.contains(where: { nextAudits[$0.id] == nil })
         else { return }
         pause(Self.firstPause, at: now)
     }

@@ -41,7 +41,7 @@ public struct LineTransfers: Sendable {
     private var copies: [FileID: Int] = [:]
     private var copyCount = 0
 
-    /// A copy uses about this many connections, so it holds its own against as many readers.
+    /// Copies hold their own against one reader for each of their connections, up to this many.
     private static let copyConnections = 8
 
     public init() {}
@@ -52,7 +52,9 @@ public struct LineTransfers: Sendable {
     /// The most transfers that have another rank than `unlimited`.
     public var yielding: Int { lent.downloads + (areCopiesOutnumbered ? own.downloads - copyCount : 0) }
 
-    private var areCopiesOutnumbered: Bool { copyCount > 0 && own.downloads - copyCount > Self.copyConnections }
+    private var areCopiesOutnumbered: Bool {
+        copyCount > 0 && own.downloads - copyCount > min(copyCount, Self.copyConnections)
+    }
 
     public func rank(of transfer: Transfer) -> Rank {
         switch transfer.purpose {

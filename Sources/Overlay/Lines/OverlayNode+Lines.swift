@@ -114,7 +114,8 @@ extension OverlayNode {
     }
 
     private mutating func noteFile(of route: FileRoute, at holder: NodeID) {
-        guard route.posting.length >= SampleRequest.sizes.lowerBound, route.own != .none || route.audience == .network
+        guard route.posting.length >= SampleRequest.sizes.lowerBound, route.own != .none || route.audience == .network,
+            route.holders.contains(.init(id: holder, isComplete: true))
         else { return }
         lines.note(route.posting.file, length: route.posting.length, at: holder)
     }
@@ -136,6 +137,7 @@ extension OverlayNode {
 
     private mutating func reportCrowd(for file: FileID, at now: Instant) {
         crowdedFiles.note(file, at: now)
+        catalogue.handle(.file(.copiesWanted([file])), at: now, into: &catalogueActions)
         guard let tracker = catalogue.responsibleTracker(of: file) else { return }
         if tracker == catalogue.own {
             noteCrowd(for: file, at: now)

@@ -13,6 +13,8 @@ struct DownloadEstimate {
     private let startRoundsHere: Double
     /// A player that seeks has just given up a download, which still counts at its holder.
     private let abandoned: Double
+    /// About the size of the file's pieces.
+    private let piece: Double
 
     /// A fast home connection: 200 Mbit/s.
     private static let fastReader = 25e6
@@ -27,6 +29,8 @@ struct DownloadEstimate {
     private static let usualRoundTrip = 0.03
     /// A download that breaks off counts as one that takes this many times as long (a guess).
     private static let breakWeight = 100.0
+    /// How long a holder whose copy is filling takes to learn that another one has a piece.
+    private static let pollTime = 0.25
 
     init(_ query: RoutingQuery, size: ByteCount, length: ByteCount) {
         self.size = Double(size.bytes)
@@ -38,6 +42,7 @@ struct DownloadEstimate {
         startRounds = rounds(size)
         startRoundsHere = query.losesConnection ? 0 : max(0, startRounds - rounds(query.carried))
         abandoned = query.isPlayer && size < length ? 1 : 0
+        piece = min(Double(length.bytes), max(262_144, Double(length.bytes) / 1024))
     }
 
     /// The longest time that is about as short as `seconds`. Estimates are no more exact than that.
@@ -63,10 +68,21 @@ struct DownloadEstimate {
     /// What a client loses that has to connect to this node again after a redirect.
     func reconnecting(roundTrip: Double) -> Double { max(roundTrip, Self.usualRoundTrip) * Self.redirectRounds }
 
+    /// A holder whose copy is filling passes on only whole pieces, and no faster than it gets them.
+    /// - Parameter rate: that of its source.
+    func delay(_ time: inout Time, forFillingAt rate: Double) {
+        time.start += Self.pollTime + 2 * piece / rate
+        time.send(forAtLeast: size / rate)
+    }
+
+    /// The source's line has to carry the rest of the copy too, which is half of the file on average.
+    func delay(_ time: inout Time, forSendingCopyAt rate: Double) { time.send(forAtLeast: 1.5 * size / rate) }
+
+    /// - Parameter isConnected: whether the client has a connection to another node that is up to speed.
     @inline(__always)
-    func time(at holder: borrowing NodeEntry, beside load: LineModel.Load, roundTrip: Double, isHere: Bool)
-        -> Time
-    {
+    func time(
+        at holder: borrowing NodeEntry, beside load: LineModel.Load, roundTrip: Double, isHere: Bool, isConnected: Bool
+    ) -> Time {
         let line = holder.line.speed
         let single = min(line, holder.node.line.sampled?.bytesPerSecond ?? line)
         let idle = max(size / min(readerRate, single), size * roundTrip / Self.window)
@@ -77,8 +93,9 @@ struct DownloadEstimate {
             let shared = (size + min(load.backlog, rivals * size)) / line
             sending = max(idle, load.rate < line ? min(shared, size / (line - load.rate)) : shared)
         }
+        let rounds = isHere ? startRoundsHere : isConnected ? 1 : startRounds + Self.redirectRounds
         return Time(
-            start: roundTrip * (isHere ? startRoundsHere : startRounds + Self.redirectRounds), sending: sending,
-            sendingIfIdle: idle, outagesPerDay: holder.node.line.outagesPerDay)
+            start: roundTrip * rounds, sending: sending, sendingIfIdle: idle,
+            outagesPerDay: holder.node.line.outagesPerDay)
     }
 }

@@ -59,8 +59,11 @@ extension Router {
         var demand = LineDemand()
         var seen: Set = [own]
         for file in recentDecisions.files {
-            for holder in files[file]?.holders ?? [] where holder.isComplete && seen.insert(holder.id).inserted {
-                guard let entry = nodes[holder.id], entry.isReachable else { continue }
+            for holder in files[file]?.holders ?? [] {
+                guard let entry = nodes[holder.id], entry.isReachable,
+                    holder.isComplete || entry.node.servesWhileFilling,
+                    seen.insert(holder.id).inserted
+                else { continue }
                 let downloads = Int(entry.line.load(isOwn: false, at: now).downloads.rounded(.up))
                 let isChosen = recentDecisions.chosen.contains(holder.id)
                 demand.holders.append(.init(id: holder.id, file: file, downloads: downloads, isChosen: isChosen))

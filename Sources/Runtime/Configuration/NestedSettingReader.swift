@@ -64,7 +64,8 @@ struct NestedSettingReader {
         var sources: [String: Source] = [:]
         for (name, node) in reader.node.mapping?.isEmpty == true ? [] : try reader.entries(among: nil) {
             let source = try Self(key: reader.key, node: node, line: node.line, path: reader.path).source(
-                among: ["folder", "url", "index", "cookies", "follow", "query", "embed", "lifetime"] + bucketParts)
+                among: ["folder", "url", "index", "cookies", "follow", "query", "embed", "lifetime", "live"]
+                    + bucketParts)
             if let complaint = source.complaint(as: name) { throw reader.error(node.line, complaint) }
             sources[name] = source
             guard sources.count <= Source.limit else {
@@ -87,6 +88,10 @@ struct NestedSettingReader {
 
     private static let bucketParts = ["s3", "endpoint", "region", "keys", "cache", "free"]
 
+    private func flag(_ value: Yams.Node) throws(SettingsError) -> Bool {
+        try one(value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+    }
+
     private func source(among words: [String]) throws(SettingsError) -> Source {
         var source = Source()
         for (word, value) in try entries(among: words) {
@@ -97,8 +102,8 @@ struct NestedSettingReader {
             case "keys": source.keys = try one(value) { _ in value.scalar?.string.withoutOuterQuotes }
             case "endpoint": source.endpoint = try one(value) { $0 }
             case "region": source.region = try one(value) { $0 }
-            case "free":
-                source.free = try one(value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            case "free": source.free = try flag(value)
+            case "live": source.live = try flag(value)
             case "cache":
                 source.cache = try one(
                     value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")
@@ -107,14 +112,11 @@ struct NestedSettingReader {
                     value, { Source.Cookies(rawValue: $0.lowercased()) }, or: "is neither “ignore” nor “refuse”")
             case "follow": source.follow = try list(value, Source.host)
             case "embed": source.embed = try list(value, Source.host)
-            case "query":
-                source.query = try one(value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            case "query": source.query = try flag(value)
             case "lifetime":
                 source.lifetime = try one(
                     value, { Int64($0) ?? Duration($0)?.components.seconds }, or: "is not a time; write for example 1h")
-            case "index":
-                source.index = try one(
-                    value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            case "index": source.index = try flag(value)
             default: continue
             }
         }

@@ -34,7 +34,7 @@ extension SettingsFile {
             ("index", source.index?.description), ("cookies", source.cookies?.rawValue),
             ("follow", source.follow.map(list)),
             ("query", source.query?.description), ("embed", source.embed.map(list)),
-            ("lifetime", source.lifetime.map { "\($0)s" }),
+            ("lifetime", source.lifetime.map { "\($0)s" }), ("live", source.live?.description),
         ]
         .compactMap { word, value in value.map { "\(word): \($0)" } }.joined(separator: ", ")
     }

@@ -29,7 +29,8 @@ extension NodeRunner {
         }
         let interval = settings.pulse ?? WebsiteService.usualInterval
         let sources = SourceService(
-            library, publisher: publisher, routing: routing, settings: network.liveSettings, every: interval)
+            library, publisher: publisher, routing: routing, allowance: allowance, settings: network.liveSettings,
+            every: interval)
         let website = WebsiteService(
             website: website, folder: folder, inbox: inbox, client: network.client, card: card,
             supported: supportedPublishers,

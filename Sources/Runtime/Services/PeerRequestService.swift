@@ -137,6 +137,8 @@ struct PeerRequestService: EdgeBackend {
         supporters.check(holders)
     }
 
+    func readerWaits(at offset: Int64, of file: FileID) { inbox.post(.file(.awaited(file, offset: offset))) }
+
     func resolved(_ file: FileID, _ outcome: LookUpOutcome) {
         resolutions.fulfil(file, with: outcome)
     }

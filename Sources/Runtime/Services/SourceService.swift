@@ -19,18 +19,21 @@ final class SourceService: SourceHost, Service {
     private let library: Library
     private let publisher: FilePublisher
     private let routing: Edge.RoutingTable
+    private let allowance: LockedAllowance
     private let settings: LiveSettings
     private let interval: Duration
     /// The version that each file's link was last seen to lead to.
     private let linked = Mutex<[FileID: String]>([:])
 
     init(
-        _ library: Library, publisher: FilePublisher, routing: Edge.RoutingTable, settings: LiveSettings,
+        _ library: Library, publisher: FilePublisher, routing: Edge.RoutingTable, allowance: LockedAllowance,
+        settings: LiveSettings,
         every interval: Duration
     ) {
         (self.library, self.publisher, self.routing, self.settings, self.interval) = (
             library, publisher, routing, settings, interval
         )
+        self.allowance = allowance
     }
 
     private var folder: PieceFolder { publisher.folder }
@@ -85,8 +88,14 @@ final class SourceService: SourceHost, Service {
         }
     }
 
-    func copies(of file: FileID) -> Int {
-        routing.file(file)?.holders.count { $0.isComplete && $0.id != publisher.identity.nodeID } ?? 0
+    func copies(of file: FileID) -> (whole: Int, filling: Int) {
+        let others = routing.file(file)?.holders.filter { $0.id != publisher.identity.nodeID } ?? []
+        return (others.count(where: \.isComplete), others.count { !$0.isComplete })
+    }
+
+    func needsHelp(withFileOf length: ByteCount) -> Bool {
+        routing.withRouter { [remaining = allowance.remaining] in $0.needsHelp(withFileOf: length, remaining: remaining)
+        }
     }
 
     func tie(_ file: FileID, to place: SourceFile) async throws {

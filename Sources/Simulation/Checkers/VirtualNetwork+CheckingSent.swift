@@ -154,14 +154,18 @@ extension VirtualNetwork {
     mutating func checkServing(_ file: FileID, _ pieces: Range<Int>, from run: Run, toClient isClient: Bool) {
         // A mirror promises nothing. Its publisher is judged by the redirect.
         guard nodes[run.node].machine.role.mirror == nil else { return }
-        if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file })
-        {
-            judge(.missingBytes, at: run.node, "serves bytes that it does not have")
-        }
+        checkBytes(of: file, pieces, at: run)
         checkOffer(of: file, at: run)
         guard isClient else { return }
         checkPermitted(file, nodes[run.node].id)
         checkKept(serving: file, at: run.node)
+    }
+
+    mutating func checkBytes(of file: FileID, _ pieces: Range<Int>, at run: Run) {
+        if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file })
+        {
+            judge(.missingBytes, at: run.node, "serves bytes that it does not have")
+        }
     }
 
     private mutating func checkKept(serving file: FileID, at index: Int) {

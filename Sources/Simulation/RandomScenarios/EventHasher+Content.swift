@@ -211,7 +211,7 @@ extension WireWriter {
             write(holder.id)
             write(holder.isComplete)
         }
-        if case .filling(let size, _) = file.own { write(size) }
+        if case .filling(let size, _, _) = file.own { write(size) }
         write(told: file.own)
         write(file.sha256)
     }
@@ -296,6 +296,7 @@ extension WireWriter {
         case .holderLists(let lists): tag(63, UInt64(lists.count))
         case .archived(let withdrawals): tag(64, UInt64(withdrawals.count))
         case .wasSuspended: tag(65)
+        case .awaited(let file, let offset): tag(167, UInt64(offset)) { $0.write(file) }
         case .copiesWanted(let files): tag(165, UInt64(files.count))
         case .broughtAlong(let files, _): tag(166, UInt64(files.count))
         case .circles, .arriving, .moved: preconditionFailure("simulated networks do not move")

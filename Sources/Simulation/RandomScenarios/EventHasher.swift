@@ -77,6 +77,7 @@ extension EventHasher {
             }
         case .synchronised(let fetch, let file, let pieces, let run):
             note(now, run.node, 19, fetch.number) { $0.write(pieces, of: file) }
+        case .piecesDue(let id): note(now, 0, 62, UInt64(id.number))
         case .stalled(let id): note(now, 0, 20, UInt64(id.number))
         case .callFailed(let call, let failure, let run):
             note(now, run.node, 21, call.number) { $0.write(told: failure) }

@@ -25,7 +25,8 @@ public struct RandomScenario: Sendable {
     }
 
     /// Runs the random scenario of a seed, and then two small scenarios without faults, which check that copies follow
-    /// demand, and readers speed. Another has holders outside the network, and the last has readers of all kinds.
+    /// demand, and readers speed. One has holders outside the network, one a crowd for a new file,
+    /// and the last has readers of all kinds.
     public static func run(seed: UInt64, isLogging: Bool = false) -> Outcome {
         var story = RandomScenarioRun(RandomScenarioPlan(seed: seed), isLogging: isLogging)
         story.tell()
@@ -35,11 +36,13 @@ public struct RandomScenario: Sendable {
         speed.run()
         var outside = OutsideScenario(seed: seed, isLogging: isLogging)
         outside.run()
-        let topology = Topology(readersOfSeed: seed)
-        var readers = VirtualNetwork(topology, seed: seed)
-        (readers.eventHasher, readers.isLogging) = (EventHasher(), isLogging)
-        readers.run(for: topology.length)
-        let networks = [story.network, demand.network, speed.network, outside.network, readers]
+        let withReaders = [Topology(premiereOfSeed: seed), Topology(readersOfSeed: seed)].map { topology in
+            var network = VirtualNetwork(topology, seed: seed)
+            (network.eventHasher, network.isLogging) = (EventHasher(), isLogging)
+            network.run(for: topology.length)
+            return network
+        }
+        let networks = [story.network, demand.network, speed.network, outside.network] + withReaders
         let (violations, hashers) = (networks.flatMap(\.violations), networks.compactMap(\.eventHasher))
         return Outcome(
             seed: seed, failures: violations.map(\.description), checker: violations.first?.checker.rawValue,

@@ -36,9 +36,9 @@ struct VaultTable {
     private static let countLimit = 100_000
     private static let source = Claim.Kind.source.rawValue
 
-    /// Whether only sources have a file, without copies. Its next reader brings it back.
+    /// Whether only sources have a file, without copies or for a few minutes. Its next reader brings it back.
     static let isOnlyAtSources =
-        "(SELECT min(c.kind = \(source) AND c.copies IS 0 AND NOT c.is_withdrawn) FROM main.claims c WHERE c.file = row.file) IS 1"
+        "(SELECT min(c.kind = \(source) AND (c.copies IS 0 OR c.expires NOT NULL) AND NOT c.is_withdrawn) FROM main.claims c WHERE c.file = row.file) IS 1"
 
     /// The time in a withdrawal's wire format.
     private static let timeOfWithdrawal = "substr(statement, 73, 8)"

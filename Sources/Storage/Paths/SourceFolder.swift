@@ -55,6 +55,9 @@ public struct SourceFolder: Sendable {
         return segments.contains(where: isHidden) ? .withheld(.hidden) : try item(at: path, &rules)
     }
 
+    /// The names that lead to a folder which `item` has found.
+    public func segments(of folder: String) -> [String]? { pathSegments(of: folder, in: root) }
+
     /// With more than `limit` names, some may be missing.
     public func entries(in folder: String, limit: Int) throws(StorageError) -> [FolderEntry] {
         var rules: [String: AccessRules] = [:]

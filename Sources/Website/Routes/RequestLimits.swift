@@ -57,7 +57,9 @@ final class RequestLimits: Sendable {
     var now: Instant { .zero + origin.duration(to: .now) }
 
     /// - Parameter account: nil for a visitor who has not signed in.
-    func admit(_ request: WebRequest, by account: String?) throws(HTTPError) {
+    /// - Returns: a closure that takes the request back.
+    @discardableResult
+    func admit(_ request: WebRequest, by account: String?) throws(HTTPError) -> @Sendable () -> Void {
         try spend(1, of: parties(of: request, account), "You have asked for too many pages")
     }
 
@@ -71,12 +73,13 @@ final class RequestLimits: Sendable {
 
     /// A bucket's listing costs traffic even if the page is not sent.
     func chargeListing(of count: Int, to request: WebRequest) {
-        for _ in 0..<count / 50 { try? spend(1, of: parties(of: request, nil), "") }
+        for _ in 0..<count / 50 { _ = try? spend(1, of: parties(of: request, nil), "") }
     }
 
     /// Stable names are links to files. Their limit is higher than that of pages, and separate from it, since a whole
     /// campus may download an episode from one address.
-    func admitStableName(from household: AddressRange) throws(HTTPError) {
+    @discardableResult
+    func admitStableName(from household: AddressRange) throws(HTTPError) -> @Sendable () -> Void {
         try spend(1, of: [.stableNames(household)], "You have opened too many links")
     }
 
@@ -99,8 +102,7 @@ final class RequestLimits: Sendable {
                 .guessesOf(account, from: request.household),
                 isUnderAttack ? .rareGuessesOf(account, fromPrefix: request.prefix) : .guessesOf(account, from: nil),
             ]
-        try spend(1, of: parties, "There were too many wrong passwords")
-        return { self.buckets.withLock { for party in parties { $0[party]?.giveBack(party.rate) } } }
+        return try spend(1, of: parties, "There were too many wrong passwords")
     }
 
     /// - Returns: a closure to call when the form is done.
@@ -131,7 +133,9 @@ final class RequestLimits: Sendable {
     }
 
     /// Spends tokens of all parties, or of none.
-    private func spend(_ count: Int, of parties: [Party], _ reason: String) throws(HTTPError) {
+    /// - Returns: a closure that gives each party one back.
+    @discardableResult
+    private func spend(_ count: Int, of parties: [Party], _ reason: String) throws(HTTPError) -> @Sendable () -> Void {
         let now = now
         let pause: Duration? = buckets.withLock { buckets in
             if buckets.count >= Self.partyLimit {
@@ -149,7 +153,9 @@ final class RequestLimits: Sendable {
             }
             return nil
         }
-        guard let pause = pause.map({ max($0, .seconds(1)) }) else { return }
+        guard let pause = pause.map({ max($0, .seconds(1)) }) else {
+            return { self.buckets.withLock { for party in parties { $0[party]?.giveBack(party.rate) } } }
+        }
         throw HTTPError(.tooManyRequests, "\(reason); try again in \(pause.inWords).", pause: pause)
     }
 }

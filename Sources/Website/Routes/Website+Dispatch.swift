@@ -30,15 +30,11 @@ extension Website {
             form: try Form(encoded: request.head.queryText ?? ""),
             user: try (route.access == .program ? program(sending: request, in: records) : nil)
                 ?? (isCurrent ? user(of: request, in: records) : nil))
-        if route.path.hasPrefix("/:account"), route.access == .anyone {
-            visit.member = library.shelf(named: parameters[0], at: request.head)
-        }
+        if route.isOfPaths { visit.member = library.shelf(named: parameters[0], at: request.head) }
         let account = visit.user?.account.name
-        if route.path == "/:account/:name" {
-            try limits.admitStableName(from: request.household)
-        } else {
-            try limits.admit(request, by: account)
-        }
+        let forgive =
+            try route.path == "/:account/:name"
+            ? limits.admitStableName(from: request.household) : limits.admit(request, by: account)
         var response: WebResponse
         if let refusal = try await refusal(of: visit, at: route) {
             response = refusal
@@ -50,7 +46,13 @@ extension Website {
             try await readBody(of: &visit, as: route)
             let isChange = route.method != "GET"
             let (answer, remark) = try await CopiesAtMirrors.watching(isChange ? library.mirrors : []) {
-                try await OwnersChange.perform(if: isChange) { try await respond(to: visit, at: route) }
+                do {
+                    return try await OwnersChange.perform(if: isChange) { try await respond(to: visit, at: route) }
+                } catch  where route.isOfPaths && HTTPError(describing: error).status == .notFound {
+                    // Package managers ask each cache for thousands of files. The public server limits what errors may cost.
+                    forgive()
+                    throw error
+                }
             }
             response = remark.map { tell(visit.user, ofMirrors: $0, after: answer) } ?? answer
             if isChange, let user = visit.user, user.session != nil,
@@ -232,4 +234,9 @@ extension Website {
             throw HTTPError(.forbidden, "This page is out of date; reload it, and try again.")
         }
     }
+}
+
+extension Route {
+    /// Whether it shows what an account or a source has published.
+    fileprivate var isOfPaths: Bool { path.hasPrefix("/:account") && access == .anyone }
 }

@@ -92,6 +92,8 @@ struct SourceCommand: AsyncParsableCommand {
             help: ArgumentHelp(
                 "How long browsers may keep its files. Default: what the origin says.", valueName: "time"))
         var lifetime: String?
+        @Flag(help: "It has live streams in the format HLS: keep playlists fresh, and copy segments as they appear.")
+        var live = false
 
         @OptionGroup var commonOptions: CommonOptions
 
@@ -122,7 +124,7 @@ struct SourceCommand: AsyncParsableCommand {
             (source.index, source.cookies, source.query) = (
                 noIndex ? false : nil, ignoreCookies ? .ignore : nil, query ? true : nil
             )
-            (source.follow, source.embed) = (Self.hosts(follow), Self.hosts(embed))
+            (source.follow, source.embed, source.live) = (Self.hosts(follow), Self.hosts(embed), live ? true : nil)
             (source.endpoint, source.region, source.free) = (endpoint, region, free ? true : nil)
             if let keys, access(keys, F_OK) != 0, errno != EACCES {
                 throw CommandError("--keys names no file; write the keys into one, and give its path.")
@@ -139,7 +141,8 @@ struct SourceCommand: AsyncParsableCommand {
                     ? "Use this link in place of \(source.place), with the same paths after it."
                     : "Everybody can now open the files in \(source.place), except hidden ones and programs such as PHP."
                         + (source.folder == nil
-                            ? "" : " New private keys, password files and database dumps are held back too.")
+                            ? ""
+                            : " New private keys, password files, database dumps and folders named “private” are held back too.")
             )
             let option = try commonOptions.data.option()
             for remark in view.remarks ?? [] { Terminal.remark(DataOption.adding(option, to: remark)) }

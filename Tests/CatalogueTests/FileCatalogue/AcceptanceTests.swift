@@ -50,6 +50,27 @@ struct AcceptanceTests {
         #expect(answers == [.accepted, .accepted, .declined(.noAllowance)])
     }
 
+    @Test func `does not wait a second time for a member that has not taken its part of a copy`() throws {
+        // This node fetches the only run of a file if it has the lowest ID in the group.
+        let absent = try #require((2...40).map(Sample.node).first { $0 < own && $0 != origin })
+        var bench = CatalogueHarness(own: own, members: [Sample.facts(origin), Sample.facts(absent)])
+        func fetches(in actions: [FileCatalogue.Action]) -> [PieceFetchID] {
+            actions.compactMap { if case .fetch(let id, _, _, _) = $0 { id } else { nil } }
+        }
+        func prepare(seed: UInt64) -> [FileCatalogue.Action] {
+            let manifest = Sample.manifest(length: .kibibytes(256), publisher: origin, seed: seed)
+            let offer = FileOffer(posting: manifest.posting, holders: [origin], group: [own, absent])
+            let asked = bench.ask(.offer(offer), from: origin).calls.filter { $0.request == .manifest(manifest.file) }
+            for call in asked { bench.tell(.answered(call.id, .believed(.manifest(manifest)))) }
+            return bench.tell(.prepared(manifest.file))
+        }
+        #expect(fetches(in: prepare(seed: 1)).isEmpty)
+        let fetch = try #require(fetches(in: bench.wait(.seconds(3))).first)
+        bench.tell(.stored(fetch, 0..<1))
+        bench.tell(.fetchEnded(fetch, .finished))
+        #expect(fetches(in: prepare(seed: 2)).count == 1)
+    }
+
     @Test
     func `asks for the manifest, makes it durable, makes room, announces, fetches, checks, announces again`() {
         let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)
@@ -68,10 +89,13 @@ struct AcceptanceTests {
         let version = UInt64(Sample.wall.milliseconds)
         #expect(
             prepared.contains(.sign(HolderAnnouncement(file: file, holder: own, version: version, state: .filling))))
-        guard case .fetch(let fetch, file, pieces: 0..<4, from: origin)? = prepared.last else {
+        guard case .fetch(let fetch, file, pieces: 0..<4, from: origin)? = prepared.dropLast().last,
+            case .route(let growing)? = prepared.last
+        else {
             Issue.record("no fetch in \(prepared)")
             return
         }
+        #expect(growing.isGrowing)
         bench.tell(.stored(fetch, 0..<3))
         holding.pieces.insert(0..<3)
         #expect(bench.wait(.seconds(1)).contains(.persist([.pieces(file, holding.pieces)], then: [])))

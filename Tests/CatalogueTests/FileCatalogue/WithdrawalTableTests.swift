@@ -86,7 +86,7 @@ struct WithdrawalTableTests {
     func `of many that flood displace those of whoever has most, and this node's own last`() {
         var keeper = Keeper(own: own, limits: Self.small())
         var mine: [Withdrawal] = []
-        for seed in 1...20 {
+        for seed in 1...10 {
             let manifest = Sample.manifest(length: .kibibytes(1), publisher: own, replicas: 0, seed: UInt64(seed))
             keeper.bench.tell(.posted(.believed(manifest), sha256: manifest.posting.sha256))
             mine.append(manifest.posting.withdrawal)

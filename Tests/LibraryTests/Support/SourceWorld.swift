@@ -1,5 +1,6 @@
 import Buckets
 import Catalogue
+import Claims
 import Edge
 import Foundation
 import Operations
@@ -138,6 +139,7 @@ final class SourceWorld: Sendable {
 
     final class Claims: SourceOutlet {
         let state = Mutex<(files: [String: FileID], withCopies: Set<FileID>, ended: [FileID])>(([:], [], []))
+        let helpers = Mutex<(exist: Bool, areNeeded: Bool, copies: [FileID: (Int, Int)])>((false, false, [:]))
         let own = NodeID(.zero)
 
         var ended: [FileID] { state.withLock(\.ended) }
@@ -145,11 +147,14 @@ final class SourceWorld: Sendable {
         func isDenied(_ file: FileID) -> Bool { false }
         func stands(_ file: FileID, at key: String) -> Bool { state.withLock { $0.files[key] == file } }
         func tie(_ file: FileID, to reading: OriginReading, of source: String) {}
-        func missingCopies(of file: FileID?) -> Int { 0 }
+        func hasHelpers() -> Bool { helpers.withLock(\.exist) }
+        func copies(of file: FileID) -> (whole: Int, filling: Int) { helpers.withLock { $0.copies[file] } ?? (0, 0) }
+        func needsHelp(withFileOf length: ByteCount) -> Bool { helpers.withLock(\.areNeeded) }
 
         func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) {
             state.withLock {
                 if let old = $0.files.updateValue(row.file, forKey: row.key), old != row.file { $0.ended.append(old) }
+                if row.terms.copies == nil { $0.withCopies.insert(row.file) }
             }
         }
 

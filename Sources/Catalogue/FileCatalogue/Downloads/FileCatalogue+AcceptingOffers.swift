@@ -113,6 +113,7 @@ extension FileCatalogue {
         var swarm = SwarmDownload(
             own: own, group: group, geometry: geometry, have: Bitfield(count: geometry.count), at: now)
         for holder in holders { swarm.add(holder, isWhole: true, at: now) }
+        swarm.doWithout(downloads.absentPeers)
         return swarm
     }
 

@@ -17,12 +17,20 @@ extension FileCatalogue {
             fetchMore(file)
             askPeers(file)
             searchIfStuck(file)
+            let isGrowing = download.restsUntil <= now && download.swarm.hasSource(members.isAlive)
+            if isGrowing != download.isGrowing { markRouteChanged(file) }
+            downloads[file]?.isGrowing = isGrowing
         }
         if let download = downloads[file], !download.isManifestLate(at: now),
             let next = download.swarm.nextChange(after: now)
         {
             scheduleDownloadCheck(file, at: next)
         }
+    }
+
+    mutating func readerWaits(at offset: Int64, of file: FileID) {
+        downloads[file]?.swarm.readerWaits(at: offset, now)
+        continueDownload(file)
     }
 
     mutating func scheduleDownloadCheck(_ file: FileID, at moment: Instant) {
@@ -35,7 +43,7 @@ extension FileCatalogue {
         guard let (restsUntil, publishers) = downloads[file].map({ ($0.restsUntil, $0.publishers) }) else { return }
         guard restsUntil <= now else { return scheduleDownloadCheck(file, at: restsUntil) }
         downloads[file]?.swarm.skipClosedRuns()
-        while !downloads.areFetchesFull,
+        while !downloads.areFetchesFull || downloads[file]?.swarm.starvesReaders(at: now) == true,
             let (pieces, source) = downloads[file]?.swarm.next(
                 at: now, sparing: publishers, member: { members[$0] })
         {
@@ -72,7 +80,9 @@ extension FileCatalogue {
 
     mutating func piecesAnswered(_ file: FileID, by peer: NodeID, _ answer: CatalogueAnswer?) {
         switch answer {
-        case .pieces(let pieces): downloads[file]?.swarm.note(pieces, of: peer, at: now)
+        case .pieces(let pieces):
+            downloads.absentPeers.remove(peer)
+            downloads[file]?.swarm.note(pieces, of: peer, at: now)
         case .unknown: downloads[file]?.swarm.missed(peer, at: now)
         case .noted, .found, .withdrawn, .accepted, .declined, .manifest, .confirmed, .differing, nil:
             downloads[file]?.swarm.failed(peer, at: now)
@@ -131,7 +141,8 @@ extension FileCatalogue {
     // MARK: Completion
 
     private mutating func complete(_ file: FileID) {
-        guard downloads[file]?.swarm.pieceFetches.isEmpty == true else { return }
+        guard let swarm = downloads[file]?.swarm, swarm.pieceFetches.isEmpty else { return }
+        downloads.absentPeers = downloads.absentPeers.union(swarm.absentPeers(at: now)).filter { members[$0] != nil }
         // The whole file was checked before. Since then, the only change is that intact pieces have replaced damaged
         // ones, so the SHA-256 is still right.
         if let sha256 = files[file]?.holding?.sha256 { return finish(file, sha256: sha256) }

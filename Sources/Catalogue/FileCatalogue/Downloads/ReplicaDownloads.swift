@@ -23,6 +23,9 @@ struct ReplicaDownloads: Sendable {
     /// Files that were given up, and whose bytes have yet to be deleted. A new download of such a file waits for the
     /// deletion.
     var discarding: Set<FileID> = []
+    /// The members that were to share the work on an earlier file, and have not begun any copy since. A stream's next segment does
+    /// not wait for them. It has at most one entry for each member.
+    var absentPeers: Set<NodeID> = []
 
     init(limits: FileCatalogue.Limits) {
         self.limits = limits
@@ -113,6 +116,8 @@ struct ReplicaDownload: Sendable {
     var saved = 0
     /// After this node failed to write a piece, it fetches no more pieces before this time.
     var restsUntil: Instant
+    /// Whether the missing pieces could be fetched at the last check.
+    var isGrowing = false
     var searches = 0
     var searchAt: Instant
 

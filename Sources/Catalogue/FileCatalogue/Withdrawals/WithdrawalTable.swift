@@ -115,7 +115,7 @@ struct WithdrawalTable: Sendable {
             guard isUrgent, let victim = leastNeeded(of: tombstone) else { return (nil, []) }
             forgotten.append(remove(file, victim.publisher))
         }
-        if publisher != own, byPublisher[publisher]?.count ?? 0 >= limits.withdrawalsPerPublisher {
+        if byPublisher[publisher]?.count ?? 0 >= limits.withdrawalsPerPublisher {
             forgotten += removeLeast(of: publisher)
         }
         if count >= limits.withdrawals { forgotten += removeLeast(of: mostNumerous) }

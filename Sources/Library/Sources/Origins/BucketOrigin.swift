@@ -40,7 +40,7 @@ final class BucketOrigin: Origin {
                 return .missing(.notFound)
             }
             head.fields.removeAll { $0.name.lowercased() == "date" }
-            let fields = CacheFields(head: head, received: clock.second)
+            let fields = CacheFields(head: head, received: clock.second, streamPart: question.streamPart)
             guard !fields.isPrivate else { throw OriginFailure.markedPrivate }
             (file.mediaType, file.coding) = (fields.mediaType, fields.coding)
             return .file(

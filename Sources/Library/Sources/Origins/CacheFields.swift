@@ -19,14 +19,18 @@ struct CacheFields: Sendable {
     let head: AnswerHead
     /// When it arrived, in seconds since 1970.
     let received: Int64
+    var streamPart: StreamPart?
 
     // MARK: The file
 
     var entityTag: String? { short("etag") }
     var modified: Int64? { second("last-modified") }
     /// Servers make validators from the second of the last change, so those of the current second may outlast a change.
-    var isFromThisSecond: Bool { modified != nil && modified == second("date") }
-    var validator: String? { entityTag ?? (isFromThisSecond ? nil : short("last-modified")) }
+    /// A live stream cannot wait for the next one. Its segments do not change, and its playlists are compared by their bytes.
+    var isFromThisSecond: Bool { streamPart == nil && modified != nil && modified == second("date") }
+    var validator: String? {
+        streamPart == .playlist ? nil : entityTag ?? (isFromThisSecond ? nil : short("last-modified"))
+    }
     /// Reproducible builds give all versions the same date, from which servers also make their tags.
     var hasStrongValidator: Bool { validator?.hasPrefix("W/") == false && modified ?? .max > Self.lastFixedDate }
     var hasRanges: Bool { head.status == 206 || items("accept-ranges").contains("bytes") }
@@ -57,7 +61,8 @@ struct CacheFields: Sendable {
         let directives =
             items("cache-control")
             + items("cdn-cache-control").map { $0.prefix { $0 != ";" }.replacing("=?1", with: "") }.map(String.init)
-        return directives.contains("private") || directives.contains("no-store") || items("vary").contains("*")
+        return directives.contains("private") || directives.contains("no-store") && streamPart != .playlist
+            || items("vary").contains("*")
     }
 
     /// A cookie may come with a file that is made for one reader, unless the origin says that it is for all.

@@ -57,8 +57,12 @@ struct FolderOrigin: Origin {
 
     func list(_ folder: [String], limit: Int) async throws -> [FolderEntry]? {
         try await inFolder(on: listing) { root in
-            guard case .folder(let path) = try root.item(at: folder) else { return nil }
-            return try root.entries(in: path, limit: limit)
+            guard case .folder(let path) = try root.item(at: folder), let real = root.segments(of: path),
+                !screening.hides(folder: real)
+            else { return nil }
+            return try root.entries(in: path, limit: limit).filter {
+                $0.length != nil || !screening.hides(folder: real + [$0.name])
+            }
         }
     }
 
@@ -66,12 +70,18 @@ struct FolderOrigin: Origin {
     func inspection(of reading: OriginReading) -> any Inspection { NoInspection() }
 
     func remarks() async -> [String] {
-        let withheld = try? await inFolder(on: listing) { $0.withheld(among: Self.surveyLimit) }
-        let advice = secrets(in: withheld ?? [:]).min().map {
+        var withheld = (try? await inFolder(on: listing) { $0.withheld(among: Self.surveyLimit) }) ?? [:]
+        withheld[.privateFolder] = withheld[.privateFolder].map { files in
+            Array(
+                Set(
+                    files.compactMap { Privacy.privateFolder(among: TreePath.segments(of: $0))?.joined(separator: "/") }
+                ))
+        }
+        let advice = secrets(in: withheld).min().map {
             "If such a file is meant to be public, include it, as with "
                 + "`\(program) secrets \(PathChoice.options([$0], isIncluded: true))`."
         }
-        return Self.remarks(about: withheld ?? [:]) + [advice].compactMap(\.self)
+        return Self.remarks(about: withheld) + [advice].compactMap(\.self)
     }
 
     /// The paths that seem to be secret among the first `limit` from the top, whether they are served or not. They begin

@@ -50,6 +50,7 @@ struct OriginQuestion: Sendable {
     var needsSureLength = false
     /// Whether the known file is only partly cached, and would be lost by an answer with another validator.
     var isContinued = false
+    var streamPart: StreamPart?
 }
 
 enum Finding: Sendable {

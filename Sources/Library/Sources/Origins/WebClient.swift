@@ -96,7 +96,8 @@ struct WebClient: Sendable {
             (request.range, request.timeLimit) = (range, limit)
             let answer = try await send(request, into: sink) { [lifetime] in
                 Answer(
-                    fields: CacheFields(head: $0, received: clock.second), wasRedirected: hops > 0,
+                    fields: CacheFields(head: $0, received: clock.second, streamPart: source.streamPart(at: first)),
+                    wasRedirected: hops > 0,
                     lifetimeOfRedirects: lifetime)
             } accepting: {
                 !Self.redirects.contains($0.status) && accepting($0)

@@ -80,8 +80,9 @@ final class WebOrigin: Origin {
         }
         let (fields, isUnsteady) = (answer.fields, state.withLock { $0.unsteady.contains(url) })
         let validator = isUnsteady ? nil : fields.validator
+        let digest = fields.streamPart == .playlist ? answer.body.map(Self.digest) : nil
         var file = OriginFile(
-            key: url, tag: validator ?? Secret.make(), length: ByteCount(length ?? 0),
+            key: url, tag: validator ?? digest ?? Secret.make(), length: ByteCount(length ?? 0),
             modified: min(fields.modified ?? .max, clock.second))
         (file.mediaType, file.coding) = (fields.mediaType, fields.coding)
         file.isWhole = validator == nil || !fields.hasSafeRanges || spool != nil ? true : nil
@@ -106,6 +107,7 @@ final class WebOrigin: Origin {
     }
 
     private func ask(_ question: OriginQuestion, at url: String) async throws -> WebClient.Answer {
+        if question.streamPart == .playlist { return try await client.smallFile(at: url) }
         if question.needsSureLength { return try await client.headOfDownload(of: url) }
         let isMedia = ["audio/", "video/"].contains(where: MediaType.of(name: question.segments.last ?? "").hasPrefix)
         guard question.wantsBytes, question.known == nil, !isMedia, !state.withLock(\.ignoresRanges) else {
@@ -116,6 +118,12 @@ final class WebOrigin: Origin {
             state.withLock { $0.ignoresRanges = true }
         }
         return answer
+    }
+
+    private static func digest(of body: [UInt8]) -> String {
+        var hasher = FileHasher()
+        body.withUnsafeBytes { hasher.update($0) }
+        return "\(hasher.finish().fileID)"
     }
 
     private func lengthLimit(inRanges: Bool) -> ByteCount {
@@ -318,6 +326,8 @@ final class WebOrigin: Origin {
                 file.status == 200, !file.fields.isPage
             {
                 return ["\(source.place.dropLast()) is a file; give the address of its folder instead."]
+                    + (LivePlaylist.isPlaylist(source.place.dropLast()) && source.live != true
+                        ? [StreamPart.advice] : [])
             }
             // Most sites have no page for a folder.
             guard let failure = client.failure(in: answer), answer.status >= 500 || failure.cause == .cookie else {
