@@ -9,8 +9,6 @@ public struct LivePlaylist: Sendable {
 
     /// How long a playlist from another machine is sent without asking for it again.
     public static let lifetime = Duration.milliseconds(500)
-    /// How long a segment stays posted. Players need it for about twice the length of its playlist.
-    public static let segmentLifetime = Duration.seconds(180)
     /// Copies cost one more download, so they pay from this many viewers on.
     private static let audience = 3
     /// Players ask again once for each segment.

@@ -149,6 +149,15 @@ struct HolderSelection {
         return standing > .complete && query.missed.contains(node) ? max(entrance, .doubtful) : entrance
     }
 
+    /// All viewers of a live stream wait for the publisher's line to carry the next segment, so it has to stay free.
+    mutating func sparePublisher() {
+        guard let index = first(where: { nodes[$0.position].node.id == publisher }) else { return }
+        options[index].time.start += Self.segmentTime
+    }
+
+    /// About the seconds that a segment plays.
+    private static let segmentTime = 2.0
+
     /// Corrects each estimate by what is known of the other candidates. Call this when all are admitted.
     mutating func compareEstimates() {
         var (fastest, path, reconnecting) = (BitRate.zero, SlowPath?.none, 0.0)

@@ -22,6 +22,7 @@ extension Router {
         if !canServeHere { preferSender(of: file, for: query, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
         selection.compareEstimates()
+        if file.isSegment { selection.sparePublisher() }
         let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
         if callsWitness { selection.prefer(.witness) { $0.id == own } }
         if !query.avoided.isEmpty { selection.prefer(.untried) { !query.avoided.contains($0.id.short) } }

@@ -40,7 +40,16 @@ public struct RoutingFile: Equatable, Sendable {
 
     /// Whether it is audio or video.
     public var isMedia: Bool {
-        mediaType.utf8.starts(with: "video/".utf8) || mediaType.utf8.starts(with: "audio/".utf8)
+        mediaType.utf8.starts(with: "video/".utf8) || mediaType.utf8.starts(with: "audio/".utf8) || isSegment
+    }
+
+    /// How long a segment of a live stream stays posted. Players need it for about twice the length of its playlist.
+    public static let segmentLifetime = Duration.seconds(200)
+
+    /// Whether it is a segment of a live stream. Only its lifetime shows that, since version 0.5.0 could read no further field of a posting.
+    public var isSegment: Bool {
+        guard let expires, let postedAt else { return false }
+        return (Self.segmentLifetime - .seconds(10)...Self.segmentLifetime).contains(expires - postedAt)
     }
 
     /// What many files have in common.

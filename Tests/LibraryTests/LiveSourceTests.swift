@@ -84,7 +84,7 @@ import Testing
             #expect(await world.status(of: "s1.ts") == .notFound)
         }
         #expect(world.claims.ended == [])
-        await world.maintain(after: .seconds(41))
+        await world.maintain(after: .seconds(61))
         #expect(world.claims.ended == [id])
         #expect(await world.paths.paths.isEmpty)
     }

@@ -41,6 +41,18 @@ import Testing
         #expect(publisher(downloads: 0).choice(reader()) == Table.id(2))
     }
 
+    @Test(arguments: [(200, 2), (180, 0), (3600, 0)] as [(Int, UInt64)])
+    func `gets the viewers of a live stream even from an idle publisher`(lifetime: Int, chosen: UInt64) {
+        let posted = WallTime(milliseconds: 1_700_000_000_000)
+        let file = RoutingFile(
+            id: Table.file, length: .kibibytes(450), name: "1.ts", mediaType: "video/mp2t", publisher: Table.own,
+            permittedServers: .network, holders: [.init(id: Table.id(2), isComplete: false)], own: .complete,
+            sha256: nil,
+            postedAt: posted, expires: posted + .seconds(lifetime))
+        let router = Table.router([node(0, megabits: 20), node(2, megabits: 100)], file: file)
+        #expect(router.choice(reader()) == Table.id(chosen))
+    }
+
     @Test func `gets nobody who has no redirect to spare, or only wants a list of holders`() {
         #expect(publisher(downloads: 4).explain(reader(tried: [0]), at: Table.now).candidates.count == 1)
         #expect(publisher(downloads: 4).choice(Table.query(from: Table.berlin)) == Table.own)

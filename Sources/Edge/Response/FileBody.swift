@@ -74,6 +74,7 @@ final class RemoteBody {
     private var arrived: FileBody.OpenPart?
     private var waiting: Task<Void, Never>?
     private var hasEnded = false
+    private var mayWait = true
     /// The end of the part that is open.
     private var end: Int64 = 0
 
@@ -96,6 +97,7 @@ final class RemoteBody {
         guard offset >= end else { return end - offset }
         guard waiting == nil else { return 0 }
         guard let part = arrived.take() ?? remote.readyPart(at: offset, of: request.bytes) else {
+            guard mayWait else { return nil }
             wait(for: offset, on: loop, resume)
             return 0
         }
@@ -109,6 +111,13 @@ final class RemoteBody {
         file?.start = part.start
         end = part.end
         return file == nil ? nil : end - offset
+    }
+
+    /// A node that stops fetches no further pieces of its copies, so their readers have to resume elsewhere.
+    func noteStop() {
+        guard copy != nil else { return }
+        mayWait = false
+        waiting?.cancel()
     }
 
     func close() {

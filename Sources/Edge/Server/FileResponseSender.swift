@@ -300,6 +300,7 @@ final class FileResponseSender: RoundMember {
     /// Called when the server stops: reserves the rest of the response now, because later nothing more can be reserved.
     func reserveRest() {
         budget.reserveRest(allowance)
+        remote?.noteStop()
         if remote?.isFetched == true, budget.traffic == .serving { shared.addUnfetched(ByteCount(budget.rest.count)) }
     }
 

@@ -81,6 +81,9 @@ extension FileID {
         account.flatMap { Bytes32(Array(SHA256.hash(data: bytes.array + Array($0.utf8)))) }.map { FileID($0) } ?? self
     }
 
+    /// The ID under which all segments of a publisher's live streams are counted together.
+    public init(segmentsOf publisher: NodeID) { self = FileID(publisher.bytes).statisticsID(for: "segments") }
+
     /// The ID under which one of several owners is counted.
     func id(for owner: Claim.Owner) -> FileID { statisticsID(for: owner.name ?? "") }
 }

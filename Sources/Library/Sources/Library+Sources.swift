@@ -74,7 +74,8 @@ extension Library {
             view.siblings = sources.siblings(of: name)
             if let shared = snapshot.facts.networkURL, view.siblings != [] { view.link = "\(shared)/\(name)/" }
         }
-        return (view, records.map { statisticsID(of: $0.file, for: name) })
+        let ids = records.filter { $0.expires == nil }.map { statisticsID(of: $0.file, for: name) }
+        return (view, ids + (source.live == true ? [FileID(segmentsOf: own)] : []))
     }
 
     /// - Parameter path: a source's name with the beginning of paths, or the link of that.

@@ -50,7 +50,7 @@ extension SourcePaths {
             posted.record.succeed(earlier.record)
             posted.demand = earlier.demand
         }
-        if pieces.source.live == true { posted.record.expires = clock.wallTime() + LivePlaylist.segmentLifetime }
+        if pieces.source.live == true { posted.record.expires = posted.record.readAt + RoutingFile.segmentLifetime }
         if paysForCopies(posted, at: key) { posted.record.wantsCopies = true }
         paths[key]?.postableAt = nil
         changes.ended.removeAll { $0 == (key, id) }
@@ -70,7 +70,7 @@ extension SourcePaths {
         postedCount += 1
         paths[key, default: Path()].posted = posted
         paths[key]?.postableAt = .zero
-        version.posted(as: id)
+        version.posted(as: id, at: posted.record.readAt, until: posted.record.expires)
         if paths[key]?.version === version {
             paths[key]?.version = nil
         } else if let next = paths[key]?.version, next.routing.length == found.length {

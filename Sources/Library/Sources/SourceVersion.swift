@@ -204,11 +204,11 @@ final class SourceVersion: FileBody {
         if let posted { body(posted) }
     }
 
-    func posted(as id: FileID) {
+    func posted(as id: FileID, at time: WallTime, until expires: WallTime?) {
         let posted = RoutingFile(
             id: id, length: routing.length, name: routing.name, mediaType: routing.mediaType,
             publisher: routing.publisher,
-            permittedServers: .network, holders: [], own: .complete, sha256: nil)
+            permittedServers: .network, holders: [], own: .complete, sha256: nil, postedAt: time, expires: expires)
         let waiting = state.withLock { state in
             state.posted = posted
             return exchange(&state.uncounted, with: [])

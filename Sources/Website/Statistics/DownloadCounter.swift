@@ -54,6 +54,7 @@ struct DownloadCounter {
         var id = download.file.id.statisticsID(for: download.account)
         if download.account != nil, accountLinks.count < Self.accountLinkLimit { accountLinks.insert(id) }
         if !accountLinks.contains(id) { id = download.file.id }
+        if download.file.isSegment { id = FileID(segmentsOf: download.file.publisher) }
         let row = Row(
             file: id, publisher: download.file.publisher, day: today, country: country, mirror: download.mirror)
         guard sent > 0, !download.isLikeCheck, pending.count < Self.pendingLimit || pending[row] != nil else { return }

@@ -90,6 +90,7 @@ extension Website: DownloadObserver {
             (today - DownloadReport.days...today + 1).contains(count.day) && count.country == Self.known(count.country)
                 && (snapshot.posting(here: count.file) != nil || library.file(countedAs: count.file) != count.file
                     || snapshot.facts.withdrawnNames[count.file] != nil
+                    || count.file == FileID(segmentsOf: settings.node)
                     || library.read {
                         $0.index.statisticsIDs.contains(count.file) || $0.index.everByFile[count.file] != nil
                     })

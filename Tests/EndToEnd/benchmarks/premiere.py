@@ -18,8 +18,8 @@ from harness.scenes import single
 from harness.source_scene import BROWSER, write
 
 PEOPLE, ARRIVAL_SECONDS = 24, 12
-# The film has 1.2 Mbit/s. PeerTube's player reads its head, and then ranges of four seconds.
-HEAD, PART, PART_SECONDS, PARTS = 1300, 600_000, 4, 60
+# The film has 1.2 Mbit/s, and lasts ten minutes. PeerTube's player reads its head, and then ranges of four seconds.
+HEAD, PART, PART_SECONDS, PARTS = 1300, 600_000, 4, 150
 LENGTH = HEAD + PART * PARTS
 BUFFER_SECONDS = 12
 NGINX = """
