@@ -142,7 +142,7 @@ struct SourceCommand: AsyncParsableCommand {
                     : "Everybody can now open the files in \(source.place), except hidden ones and programs such as PHP."
                         + (source.folder == nil
                             ? ""
-                            : " New private keys, password files, database dumps and folders named “private” are held back too.")
+                            : " New private keys, password files, database dumps and folders named private are held back too.")
             )
             let option = try commonOptions.data.option()
             for remark in view.remarks ?? [] { Terminal.remark(DataOption.adding(option, to: remark)) }
