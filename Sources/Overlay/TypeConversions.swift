@@ -97,6 +97,6 @@ extension RoutingFile {
             publisher: posting.publisher, permittedServers: permittedServers,
             holders: route.holders.map { RoutingHolder(id: $0.id, isComplete: $0.isComplete) }, own: own,
             sha256: route.sha256, postedAt: posting.postedAt, expires: posting.expires,
-            isClaimedByMember: route.isClaimedByMember)
+            isClaimedByMember: route.isClaimedByMember, isSegment: posting.isSegment)
     }
 }

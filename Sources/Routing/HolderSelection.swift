@@ -53,8 +53,9 @@ struct HolderSelection {
     private(set) var options: [Option] = []
     private var count = 0
     private(set) var exclusions: [Exclusion] = []
-    /// The position of the holder from which filling candidates fetch.
+    /// The position of the holder from which filling candidates fetch, and the downloads that run at these.
     private var sourceOfCopies: Int?
+    private var fillingDownloads = 0.0
     /// The results of `choose`; see `Decision` and `ClientRoute`.
     private(set) var equals = 1
     private(set) var wayBack: WayBack?
@@ -114,8 +115,9 @@ struct HolderSelection {
         options.append(option(nodes.span[position], at: position, remaining: remaining, spare: spare ?? remaining))
         count += 1
         guard let source else { return }
-        estimate.delay(&options[count - 1].time, forFillingAt: nodes[source].line.speed)
+        if !query.isInCrowd { estimate.delay(&options[count - 1].time, forFillingAt: nodes[source].line.speed) }
         sourceOfCopies = source
+        fillingDownloads += nodes[position].line.load(isOwn: false, at: now).downloads
     }
 
     @inline(__always)
@@ -170,7 +172,8 @@ struct HolderSelection {
             reconnecting = estimate.reconnecting(roundTrip: (options[here].roundTripMilliseconds ?? 0) / 1000)
         }
         if let source = sourceOfCopies, let index = first(where: { $0.position == source }) {
-            estimate.delay(&options[index].time, forSendingCopyAt: nodes[source].line.speed)
+            estimate.delay(
+                &options[index].time, forSendingCopyAt: nodes[source].line.speed, awaitedBy: fillingDownloads)
         }
         if path == nil, client != nil { addRiskOfDistance() }
         guard fastest > .zero || path != nil || reconnecting > 0 else { return }

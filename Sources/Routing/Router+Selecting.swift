@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 
 // Which holders can serve a client, and which of them are preferred.
 extension Router {
@@ -144,6 +144,12 @@ extension Router {
                 size: selection.size, remaining: remaining) == nil
         else { return selection.exclude(holder.id, reason) }
         selection.admit(at: position, remaining: remaining, fillingFrom: source)
+    }
+
+    /// How many members take readers of a file; nil if none has accepted it.
+    public func helpers(with file: FileID) -> Int? {
+        let others = files[file]?.holders.filter { $0.id != own } ?? []
+        return others.isEmpty ? nil : others.count { $0.isComplete || nodes[$0.id]?.node.servesWhileFilling == true }
     }
 
     /// The position of the fastest holder that can fill copies; nil if this client must not wait for a copy.

@@ -82,7 +82,7 @@ public struct Router: Sendable {
         case .secureURL(let id, let url): changeURLs(of: id) { $0.secure = url }
         case .furtherURLs(let id, let further): changeURLs(of: id) { $0.further = further }
         case .silentFamily(let id, let family): changeURLs(of: id) { $0.silentFamily = family }
-        case .supporter(let id, let files): supporters.set(files, of: id)
+        case .supporter(let id, let files, let filling): supporters.set(files, filling: filling, of: id)
         case .mirror(let node):
             apply(.node(node))
             if supporters.mirrors.insert(node.id).inserted { supporters.set([], of: node.id) }

@@ -114,7 +114,7 @@ public enum RoutingChange: Equatable, Sendable {
     /// The address family over which the node's name does not lead to it; empty if there is none.
     case silentFamily(NodeID, AddressFamilies)
     /// The files of this node that a supporter has. A supporter is a node like a member, but only this node knows it.
-    case supporter(NodeID, files: Set<FileID>)
+    case supporter(NodeID, files: Set<FileID>, filling: Set<FileID> = [])
     /// A plain web server. Each `RoutingQuery` says whether it has the file.
     case mirror(RoutingNode)
     case file(RoutingFile)

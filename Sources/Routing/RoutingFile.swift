@@ -43,14 +43,8 @@ public struct RoutingFile: Equatable, Sendable {
         mediaType.utf8.starts(with: "video/".utf8) || mediaType.utf8.starts(with: "audio/".utf8) || isSegment
     }
 
-    /// How long a segment of a live stream stays posted. Players need it for about twice the length of its playlist.
-    public static let segmentLifetime = Duration.seconds(200)
-
-    /// Whether it is a segment of a live stream. Only its lifetime shows that, since version 0.5.0 could read no further field of a posting.
-    public var isSegment: Bool {
-        guard let expires, let postedAt else { return false }
-        return (Self.segmentLifetime - .seconds(10)...Self.segmentLifetime).contains(expires - postedAt)
-    }
+    /// Whether it is a segment of a live stream.
+    public var isSegment: Bool { shared.traits.isSegment }
 
     /// What many files have in common.
     struct Traits: Hashable, Sendable {
@@ -64,6 +58,7 @@ public struct RoutingFile: Equatable, Sendable {
         let hasDate: Bool
         let isClaimedByMember: Bool
         let vouchesForOthers: Bool
+        let isSegment: Bool
     }
 
     final class SharedTraits: Hashable, Sendable, CustomDebugStringConvertible {
@@ -98,7 +93,7 @@ public struct RoutingFile: Equatable, Sendable {
         id: FileID, length: ByteCount, name: String, mediaType: String, publisher: NodeID,
         permittedServers: PermittedServers,
         holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil, expires: WallTime? = nil,
-        isClaimedByMember: Bool = false
+        isClaimedByMember: Bool = false, isSegment: Bool = false
     ) {
         self.id = id
         self.length = length
@@ -109,7 +104,8 @@ public struct RoutingFile: Equatable, Sendable {
             Traits(
                 mediaType: mediaType, publisher: publisher, permittedServers: permittedServers, holders: holders,
                 own: own, expires: expires, hasDigest: sha256 != nil, hasDate: postedAt != nil,
-                isClaimedByMember: isClaimedByMember, vouchesForOthers: Vouching.applies(toName: name, length: length)))
+                isClaimedByMember: isClaimedByMember, vouchesForOthers: Vouching.applies(toName: name, length: length),
+                isSegment: isSegment))
     }
 
     /// Whether the publisher permits this node to hold and serve the file.

@@ -50,6 +50,8 @@ public struct RoutingQuery: Equatable, Sendable {
     public var connectedTo: ShortID?
     /// Whether the client asks for bytes now, so that it can wait for those that a holder is still fetching.
     public var takesFillingCopy = false
+    /// Whether the client is one of many for whom copies have just been begun. These count as complete.
+    public var isInCrowd = false
     /// The holders from which this client has come back, for any file.
     public var missed: [ShortID] = []
     /// The sure one from which it comes back now, if it can be redirected to the same link.

@@ -3,7 +3,7 @@ public import Primitives
 /// The nodes outside the network that serve some of this node's files.
 struct Supporters: Sendable {
     /// In ascending order of the IDs.
-    private(set) var all: [(id: NodeID, files: Set<FileID>)] = []
+    private(set) var all: [(id: NodeID, files: Set<FileID>, filling: Set<FileID>)] = []
     /// Those of them that are plain web servers.
     var mirrors: Set<NodeID> = []
     fileprivate var uses: [NodeID: (sizes: [FileID: ByteCount], latest: FileID)] = [:]
@@ -16,10 +16,10 @@ struct Supporters: Sendable {
     }
 
     /// Nil removes the supporter.
-    mutating func set(_ files: Set<FileID>?, of node: NodeID) {
+    mutating func set(_ files: Set<FileID>?, filling: Set<FileID> = [], of node: NodeID) {
         all.removeAll { $0.id == node }
         guard let files else { return mirrors.subtract([node]) }
-        all.insert((node, files), at: all.firstIndex { $0.id > node } ?? all.count)
+        all.insert((node, files, filling), at: all.firstIndex { $0.id > node } ?? all.count)
     }
 
     mutating func noteRedirect(of size: ByteCount, of file: FileID, to node: NodeID) {
@@ -51,8 +51,10 @@ extension Router {
     /// The supporters and mirrors that may serve a file. Only public files have any.
     func outsideHolders(of file: RoutingFile, for query: RoutingQuery) -> [RoutingHolder] {
         guard !supporters.all.isEmpty, file.permittedServers == .network else { return [] }
-        let supporting = file.publisher == own ? supporters.all.filter { $0.files.contains(file.id) } : []
-        return supporting.map { RoutingHolder(id: $0.id, isComplete: true) }
+        let supporting =
+            file.publisher == own
+            ? supporters.all.filter { $0.files.contains(file.id) || $0.filling.contains(file.id) } : []
+        return supporting.map { RoutingHolder(id: $0.id, isComplete: $0.files.contains(file.id)) }
             + query.mirrors.map { RoutingHolder(id: $0.id, isComplete: $0.isChecked) }
     }
 }

@@ -33,7 +33,12 @@ extension VirtualNetwork {
             transfers[id]?.filling?.hasAsked = true
             schedule(.piecesDue(id), after: Self.lookInterval)
             let offset = transfer.geometry.bytes(of: transfer.pieces).lowerBound
-            if !filling.hasAsked { schedule(.event(.file(.awaited(transfer.file, offset: offset)), transfer.source)) }
+            guard !filling.hasAsked else { return 0 }
+            if nodes[transfer.source.node].isMember {
+                schedule(.event(.file(.awaited(transfer.file, offset: offset)), transfer.source))
+            } else {
+                readerWaits(at: offset, of: transfer.file, atSupporter: transfer.source.node)
+            }
         } else if filling.hasBegun {
             breakOff(id)
         } else {

@@ -330,7 +330,7 @@ extension VirtualNetwork {
         guard nodes[run.node].isMember else {
             guard arrival.isLast else { return }
             nodes[run.node].process?.publicServer.fetches.remove(fetch)
-            return endPart(received: arrival.pieces.upperBound, at: run)
+            return endPart(hasArrived: true, at: run)
         }
         let written = write(arrival.pieces, of: arrival.file, at: run.node)
         schedule(.synchronised(fetch, arrival.file, arrival.pieces, run), at: written)
@@ -343,7 +343,7 @@ extension VirtualNetwork {
         if nodes[run.node].isMember {
             deliver(.fetchEnded(fetch, outcome), to: run)
         } else {
-            endPart(received: nil, at: run)
+            endPart(hasArrived: false, at: run)
         }
     }
 

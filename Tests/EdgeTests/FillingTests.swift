@@ -51,8 +51,7 @@ import Transport
         let (world, client) = try await begin()
         show(1, isGrowing: false, in: world)
         #expect(try await client.response(hasBody: false).status == 200)
-        let body = try await client.rest()
-        #expect(body.count <= Self.piece && world.content.starts(with: body))
+        #expect(try await client.rest() == Array(world.content.prefix(Int(Self.piece))))
         await world.stop()
     }
 

@@ -127,5 +127,7 @@ private final class Owner: WebsiteBackend, PathBackend, DownloadObserver, Suppor
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
         SupportedFile(self.file.withLock { $0?.own == .complete ? $0 : nil }, home: "http://publisher.example")
     }
+    func copy(of file: FileID) -> RoutingFile.OwnCopy { self.file.withLock { $0?.own ?? .none } }
+    func readerWaits(at offset: Int64, of file: FileID) {}
     func answer(_ order: [UInt8], from publisher: NodeID) -> [UInt8] { [] }
 }

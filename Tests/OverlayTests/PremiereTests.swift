@@ -6,11 +6,11 @@ import Testing
 
 /// The publisher needs 40 s to send the film once, and 16 minutes to send it to all readers.
 @Suite("A crowd for a new film") struct PremiereTests {
-    private func world(friends: Int = 2, faults: String = "[]", seed: UInt64 = 1) throws -> World {
+    private func world(friends: Int = 2, role: String = "", faults: String = "[]", seed: UInt64 = 1) throws -> World {
         let yaml = """
             nodes:
               - {name: studio, location: Berlin, share: 100GB, uplink: 20Mbit}
-              - {name: friend, count: \(friends), location: Frankfurt, share: 100GB, uplink: 400Mbit}
+              - {name: friend, count: \(friends), location: Frankfurt, share: 100GB, uplink: 400Mbit\(role)}
             clients: [Berlin]
             files: [{name: film, length: 100MB, publisher: studio, posted: 600s, replicas: \(friends)}]
             demand: {downlink: 100Mbit, resume: true, crowds: [{file: film, at: 603s, for: 5s, requests: 24}]}
@@ -30,11 +30,22 @@ import Testing
         #expect(report.violations.isEmpty && report.service.publishers.map(\.served) == [24])
         #expect(spent.serving + spent.replication < .megabytes(150))
         let median: Double? = report.service.downloads.network.median
-        #expect(median ?? .infinity < 65)
+        #expect(median ?? .infinity < 55)
     }
 
-    @Test(arguments: ["crash", "pause"]) func `is served although a filling friend fails`(kind: String) throws {
-        var world = try world(faults: "[{kind: \(kind), who: friend-1, at: 620s, for: 100s}]")
+    @Test(arguments: 1...3 as ClosedRange<UInt64>) func `is served by a supporter while it copies it`(seed: UInt64)
+        throws
+    {
+        var world = try world(friends: 1, role: ", supports: studio", seed: seed)
+        let (report, spent) = (world.report(), world.network.measures.spent[0])
+        #expect(report.violations.isEmpty && report.service.publishers.map(\.served) == [24])
+        #expect(spent.serving + spent.replication < .megabytes(250))
+    }
+
+    @Test(arguments: ["crash", "pause"], ["", ", supports: studio"]) func `is served although a filling friend fails`(
+        kind: String, role: String
+    ) throws {
+        var world = try world(role: role, faults: "[{kind: \(kind), who: friend-1, at: 620s, for: 100s}]")
         let report = world.report()
         #expect(report.violations.isEmpty && report.service.publishers.map(\.served) == [24])
     }

@@ -41,16 +41,18 @@ import Testing
         #expect(publisher(downloads: 0).choice(reader()) == Table.id(2))
     }
 
-    @Test(arguments: [(200, 2), (180, 0), (3600, 0)] as [(Int, UInt64)])
-    func `gets the viewers of a live stream even from an idle publisher`(lifetime: Int, chosen: UInt64) {
-        let posted = WallTime(milliseconds: 1_700_000_000_000)
+    @Test(arguments: [(true, false, 2), (false, true, 2), (false, false, 0)] as [(Bool, Bool, UInt64)])
+    func `gets the viewers of a live stream, and a crowd, even from an idle publisher`(
+        isSegment: Bool, isInCrowd: Bool, chosen: UInt64
+    ) {
         let file = RoutingFile(
             id: Table.file, length: .kibibytes(450), name: "1.ts", mediaType: "video/mp2t", publisher: Table.own,
             permittedServers: .network, holders: [.init(id: Table.id(2), isComplete: false)], own: .complete,
-            sha256: nil,
-            postedAt: posted, expires: posted + .seconds(lifetime))
+            sha256: nil, isSegment: isSegment)
         let router = Table.router([node(0, megabits: 20), node(2, megabits: 100)], file: file)
-        #expect(router.choice(reader()) == Table.id(chosen))
+        var query = reader()
+        query.isInCrowd = isInCrowd
+        #expect(router.choice(query) == Table.id(chosen))
     }
 
     @Test func `gets nobody who has no redirect to spare, or only wants a list of holders`() {

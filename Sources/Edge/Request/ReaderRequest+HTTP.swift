@@ -31,6 +31,7 @@ extension RoutingQuery {
         losesConnection = head.losesConnection(forFileCalled: request.link.name)
         // Safari and Apple's players begin with these two bytes.
         wantsAllParts = request.bytes == 0..<2
+        isInCrowd = request.resource.path?.isInCrowd == true
         guard !tried.isEmpty else { return }
         let back = head.queryValue("back").flatMap { WayBack(head.text($0)) }
         // A player uses the address again when it seeks, and fails if it is then sent elsewhere.

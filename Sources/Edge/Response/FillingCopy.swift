@@ -11,10 +11,14 @@ final class FillingCopy: FileBody {
 
     private let id: FileID
     private let shared: SharedServerState
+    /// Set if this node has the copy as a supporter.
+    private let support: (any SupportBackend)?
     /// It stays open, since a copy may leave the disk for a bucket once it is complete.
     private let descriptor = Mutex<Int32?>(nil)
 
-    init(of id: FileID, _ shared: SharedServerState) { (self.id, self.shared) = (id, shared) }
+    init(of resource: Resource, _ shared: SharedServerState) {
+        (id, self.shared, support) = (resource.file.id, shared, resource.home == nil ? nil : shared.services.support)
+    }
 
     deinit { if let open = descriptor.withLock(\.self) { close(open) } }
 
@@ -23,7 +27,7 @@ final class FillingCopy: FileBody {
     func isAvailable(_ bytes: Range<Int64>) -> Bool { true }
     func firstFetch(for bytes: Range<Int64>) -> Int64 { 0 }
 
-    private var copy: RoutingFile.OwnCopy { shared.services.routing.file(id)?.own ?? .none }
+    private var copy: RoutingFile.OwnCopy { support?.copy(of: id) ?? shared.services.routing.file(id)?.own ?? .none }
 
     func readyPart(at offset: Int64, of wanted: Range<Int64>) -> OpenPart? {
         let end = min(copy.firstMissing(from: offset), wanted.upperBound)
@@ -37,7 +41,11 @@ final class FillingCopy: FileBody {
 
     func part(at offset: Int64, of wanted: Range<Int64>) async throws -> OpenPart {
         let changes = shared.services.routing.changes(of: id)
-        shared.services.backend.readerWaits(at: offset, of: id)
+        if let support {
+            support.readerWaits(at: offset, of: id)
+        } else {
+            shared.services.backend.readerWaits(at: offset, of: id)
+        }
         for await _ in changes {
             let isGrowing = copy.isGrowing
             if let part = readyPart(at: offset, of: wanted) { return part }

@@ -366,7 +366,9 @@ extension Connection {
         let (support, isSample) = (services.support, head.queryValue("sample") != nil)
         let file =
             isSample
-            ? support?.supported(link.id, isSecure: false)?.file.flatMap { $0.publisher == partner ? $0 : nil }
+            ? support?.supported(link.id, isSecure: false)?.file.flatMap {
+                $0.publisher == partner && $0.own == .complete ? $0 : nil
+            }
             : services.routing.file(link.id).flatMap { support?.mayCopy($0.id, to: partner) == true ? $0 : nil }
         guard let file, !file.id.isPrivate, file.permittedServers == .network else {
             return refuse(HTTPError(.forbidden, "This node has not offered this file to your node."), isStranger: true)

@@ -120,7 +120,7 @@ extension Connection {
     /// Nil if all that the node has of the file is in its own folder.
     func body(for request: FileRequest) -> (any FileBody)? {
         request.compressed ?? request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
-            ?? (request.signer == nil && request.file.own.isGrowing ? FillingCopy(of: request.file.id, shared) : nil)
+            ?? (request.signer == nil && request.file.own.isGrowing ? FillingCopy(of: request.resource, shared) : nil)
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {

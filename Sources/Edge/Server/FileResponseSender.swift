@@ -164,7 +164,15 @@ final class FileResponseSender: RoundMember {
         let count = remote.available(from: budget.rest.lowerBound, in: &file, on: loop, orResume: resume)
         guard count ?? 0 == 0 else { return count }
         turns.end(sent: 0)
-        if count == nil { breakOff(TruncatedFile(), isUnsent: budget.sent == 0) }
+        guard count == nil else { return nil }
+        if remote.copy == nil {
+            breakOff(TruncatedFile(), isUnsent: budget.sent == 0)
+        } else if budget.sent == 0 {
+            giveUp(because: .unreadable)
+        } else {
+            // The copy has only ceased to grow, so the reader can use all that is on its way.
+            finish(isComplete: false)
+        }
         return nil
     }
 

@@ -51,7 +51,8 @@ public final class RoutingTable: Sendable {
         return stream
     }
 
-    private func wakeWatchers(of file: FileID) {
+    /// For a file that has changed, and has no entry.
+    public func wakeWatchers(of file: FileID) {
         for watcher in watchers.withLock({ $0.byFile[file].map { Array($0.values) } }) ?? [] { watcher.yield() }
     }
 

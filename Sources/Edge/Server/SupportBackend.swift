@@ -10,6 +10,9 @@ public protocol SupportBackend: Sendable {
     func prospect(ofCopying file: RoutingFile) -> CopyProspect
     /// Nil unless this node holds the file as a supporter, or did so lately.
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile?
+    /// What is here of a file that this node holds or fetches as a supporter. The routing table tells of each change.
+    func copy(of file: FileID) -> RoutingFile.OwnCopy
+    func readerWaits(at offset: Int64, of file: FileID)
     /// Carries out a `SupportOrder`.
     func answer(_ order: [UInt8], from publisher: NodeID) async throws(HTTPError) -> [UInt8]
 }

@@ -77,6 +77,8 @@ public struct PathFile: Sendable {
     public var isBound = false
     /// Whether even a bound file is redirected if this node cannot send it. A playlist without a folder may name whole URLs.
     public var mayLeavePath = false
+    /// See `RoutingQuery.isInCrowd`.
+    public var isInCrowd = false
 
     public var note: @Sendable (Event) -> Void = { _ in }
     /// For an unposted file: takes a closure to call with the posted one, if it ever is posted.

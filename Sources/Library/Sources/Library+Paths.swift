@@ -67,6 +67,7 @@ extension Library: PathBackend {
         {
             guard let later = try await paths.file(for: wish) else { return nil }
             file = later
+            file.isInCrowd = true
         }
         // A link checker must not make the node fetch a file in order to measure a document about it.
         if mustBePosted, !wish.wantsBytes, source.folder == nil, case .unposted = file.content {

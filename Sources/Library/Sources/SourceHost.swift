@@ -50,8 +50,8 @@ public protocol SourceHost: Sendable {
     /// Lets a posted file be read from this place, if its own has other bytes now. Several paths may have one content.
     func tie(_ file: FileID, to place: SourceFile) async throws
     func tie(_ file: FileID, to object: SourceObject) async throws
-    /// How many other nodes have all of the file, and how many are fetching it.
-    func copies(of file: FileID) -> (whole: Int, filling: Int)
+    /// See `Router.helpers`.
+    func helpers(with file: FileID) -> Int?
     /// See `Router.needsHelp`.
     func needsHelp(withFileOf length: ByteCount) -> Bool
 }

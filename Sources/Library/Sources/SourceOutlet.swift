@@ -19,7 +19,7 @@ protocol SourceOutlet: Sendable {
     /// Whether a crowd can hope for copies.
     func hasHelpers() async -> Bool
     /// See `SourceHost`.
-    func copies(of file: FileID) -> (whole: Int, filling: Int)
+    func helpers(with file: FileID) -> Int?
     func needsHelp(withFileOf length: ByteCount) -> Bool
 }
 
@@ -82,6 +82,6 @@ struct LibraryOutlet: SourceOutlet {
         return min(snapshot.facts.replicas, snapshot.status().members.alive) > 0
     }
 
-    func copies(of file: FileID) -> (whole: Int, filling: Int) { host.copies(of: file) }
+    func helpers(with file: FileID) -> Int? { host.helpers(with: file) }
     func needsHelp(withFileOf length: ByteCount) -> Bool { host.needsHelp(withFileOf: length) }
 }

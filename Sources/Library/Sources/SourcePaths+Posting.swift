@@ -50,7 +50,7 @@ extension SourcePaths {
             posted.record.succeed(earlier.record)
             posted.demand = earlier.demand
         }
-        if pieces.source.live == true { posted.record.expires = posted.record.readAt + RoutingFile.segmentLifetime }
+        if pieces.source.live == true { posted.record.expires = posted.record.readAt + Posting.segmentLifetime }
         if paysForCopies(posted, at: key) { posted.record.wantsCopies = true }
         paths[key]?.postableAt = nil
         changes.ended.removeAll { $0 == (key, id) }

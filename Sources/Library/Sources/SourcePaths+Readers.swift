@@ -16,14 +16,14 @@ extension SourcePaths {
     private static let crowdPatience = Duration.seconds(2)
     /// If this node needs help, two addresses within this time are enough for copies.
     private static let companyTime = Duration.seconds(60)
-    /// How long a crowd waits for further copies after the first.
+    /// How long a crowd waits for further helpers after the first.
     private static let stragglerPatience = Duration.milliseconds(250)
     private static let unhelpedMemory = Duration.seconds(600)
-    /// Longer files cannot be copied in that time.
+    /// Longer files cannot be hashed in that time.
     static let longestAwaited = ByteCount.megabytes(100)
 
     /// Has a file copied at once if its readers call for that. If a crowd asks for all of it, this node would send it to
-    /// everybody. So all but the first reader wait a moment, in which the copies can be made.
+    /// everybody. So all but the first reader wait a moment, in which the file is hashed and members accept it.
     /// - Returns: whether the reader has waited.
     func join(readersOf file: PathFile, at key: String, from client: IPAddress, wantsAll: Bool) async -> Bool {
         guard let path = paths[key] else { return false }
@@ -69,18 +69,18 @@ extension SourcePaths {
         guard await outlet.hasHelpers() else { return }
         file.demandCopies()
         // Members that have not taken the last file will not take this one either.
-        if let last = unhelped, clock.now() - last.at < Self.unhelpedMemory, copies(at: last.key) == (0, 0) {
+        if let last = unhelped, clock.now() - last.at < Self.unhelpedMemory, helpers(at: last.key) == nil {
             end = clock.now()
         }
-        while case let (whole, filling) = copies(at: key), clock.now() < end, whole == 0 || filling > 0 {
-            if whole > 0 { end = min(end, clock.now() + Self.stragglerPatience) }
+        while clock.now() < end {
+            if helpers(at: key) ?? 0 > 0 { end = min(end, clock.now() + Self.stragglerPatience) }
             try? await clock.sleep(for: .milliseconds(25))
         }
-        unhelped = copies(at: key) == (0, 0) ? (key, clock.now()) : nil
+        unhelped = helpers(at: key) == nil ? (key, clock.now()) : nil
     }
 
-    private func copies(at key: String) -> (whole: Int, filling: Int) {
-        paths[key]?.posted.map { outlet.copies(of: $0.record.file) } ?? (0, 0)
+    private func helpers(at key: String) -> Int? {
+        paths[key]?.posted.flatMap { outlet.helpers(with: $0.record.file) }
     }
 
     /// Hashes a file, if need be.

@@ -208,7 +208,8 @@ final class SourceVersion: FileBody {
         let posted = RoutingFile(
             id: id, length: routing.length, name: routing.name, mediaType: routing.mediaType,
             publisher: routing.publisher,
-            permittedServers: .network, holders: [], own: .complete, sha256: nil, postedAt: time, expires: expires)
+            permittedServers: .network, holders: [], own: .complete, sha256: nil, postedAt: time, expires: expires,
+            isSegment: Posting.isSegment(postedAt: time, expires: expires))
         let waiting = state.withLock { state in
             state.posted = posted
             return exchange(&state.uncounted, with: [])

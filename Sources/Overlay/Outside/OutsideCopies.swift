@@ -17,6 +17,9 @@ public struct OutsideCopies: Sendable {
     public private(set) var offered: [Posting] = []
     /// Those of `held` that get readers only after an audit, the latest last.
     private(set) var new: [FileID] = []
+    /// An offered file that it is fetching. If it passes an audit, all offered files get readers before they are complete.
+    private var begun: FileID?
+    private var trusted: Set<FileID> = []
     /// Of the files that it may hold.
     private(set) var lengths: [FileID: ByteCount] = [:]
     /// What it has yet to be told.
@@ -32,6 +35,8 @@ public struct OutsideCopies: Sendable {
 
     var hasOrder: Bool { !order.take.isEmpty || !order.drop.isEmpty }
     var audited: Set<FileID> { new.isEmpty ? held : held.subtracting(new) }
+    var filling: Set<FileID> { trusted.intersection(offered.map(\.file) + new) }
+    var nextToAudit: FileID? { new.last ?? begun }
     var largest: (ByteCount, FileID)? { held.compactMap { file in lengths[file].map { ($0, file) } }.max(by: <) }
 
     func isResting(_ file: FileID, at now: Instant) -> Bool { resting[file].map { now < $0.until } ?? false }
@@ -73,6 +78,7 @@ public struct OutsideCopies: Sendable {
         }
         self.drop(drop)
         (order.take, offered) = (take, offered + take)
+        trusted.subtract(take.map(\.file))
         for posting in take { lengths[posting.file] = posting.length }
     }
 
@@ -95,6 +101,10 @@ public struct OutsideCopies: Sendable {
             planDue = now
         }
         offered.removeAll { held.contains($0.file) }
+        let unproven = offered.filter {
+            report.isFetching && SupportedFills.servesEarly($0) && !trusted.contains($0.file)
+        }
+        begun = (taken.first(where: unproven.contains) ?? unproven.first)?.file
         guard hasFinished else { return }
         for file in exchange(&offered, with: []).map(\.file) {
             var backoff = resting[file]?.backoff ?? Backoff(from: .seconds(60))
@@ -103,7 +113,12 @@ public struct OutsideCopies: Sendable {
         }
     }
 
-    mutating func releaseNew() { new = [] }
+    /// Version 0.5.0 passes no audit of an incomplete file.
+    mutating func endAudit(isPassed: Bool) {
+        if exchange(&new, with: []).isEmpty, begun.take() != nil, isPassed {
+            trusted = Set(offered.filter(SupportedFills.servesEarly).map(\.file))
+        }
+    }
 
     private var all: [FileID] { held.union(offered.map(\.file)).sorted() }
 

@@ -119,7 +119,7 @@ public struct OutsideHolder: Sendable {
         case .planned(let take, let drop): copies.follow(take: take, drop: drop, at: now)
         case .ordered(let new): take(new, at: now)
         case .auditedBlock(let outcome):
-            copies.releaseNew()
+            copies.endAudit(isPassed: outcome == .passed)
             if outcome == .wrongBytes { hasSentWrongBytes = true }
         case .auditedWhole(let outcome):
             audits.endWhole(at: now)
@@ -141,6 +141,8 @@ public struct OutsideHolder: Sendable {
 
     /// The files for which it gets readers.
     public var served: Set<FileID> { hasSentWrongBytes ? [] : copies.audited }
+    /// Those for which it gets readers while it still fetches them.
+    public var filling: Set<FileID> { hasSentWrongBytes ? [] : copies.filling }
 
     /// Whether the operator should be told that it does not answer.
     public func isMissing(at now: Instant) -> Bool { report == nil && now - changedAt >= Self.patience }
@@ -150,11 +152,13 @@ public struct OutsideHolder: Sendable {
         let sampled = sample?.speed.flatMap { $0.isMeasured ? $0.expected : nil }
         var said = mirror?.report ?? report ?? Report()
         if mirror != nil, let sampled { said.line = LineReport(speed: .measured(sampled)) }
-        return RoutingNode(
+        var node = RoutingNode(
             id: id, url: url, place: said.place, remaining: said.lendable, share: said.share, load: 0,
             line: KnownLine(said.line, at: mirror == nil ? heardAt : .zero, sampled: sampled), isAlive: report != nil,
             trustedUntil: mirror == nil ? heardAt + Self.trust : nil,
             families: said.families, statusVersion: UInt64(clamping: heardAt.nanoseconds))
+        node.servesWhileFilling = mirror == nil
+        return node
     }
 
     // MARK: -
@@ -179,7 +183,7 @@ public struct OutsideHolder: Sendable {
 
     private mutating func nextCheck(after report: Report, at now: Instant) -> Step? {
         let latestLength = audits.latest.flatMap { copies.lengths[$0] }
-        if let audit = audits.next(new: copies.new.last, length: latestLength, lendable: report.lendable, at: now) {
+        if let audit = audits.next(new: copies.nextToAudit, length: latestLength, lendable: report.lendable, at: now) {
             return audit
         }
         if let url = report.secureURL, secure.map({ now - $0.at >= .seconds(secureURL == url ? 6 * 3600 : 60) }) ?? true

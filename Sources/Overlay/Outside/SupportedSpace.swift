@@ -49,11 +49,11 @@ extension [ReplaceableCopy] {
 
 extension RoutingFile {
     /// A file as a supporter serves it.
-    public init(supporting posting: Posting) {
+    public init(supporting posting: Posting, _ own: OwnCopy = .complete) {
         self.init(
             id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
-            publisher: posting.publisher, permittedServers: .network, holders: [], own: .complete,
-            sha256: posting.sha256,
-            postedAt: posting.postedAt, expires: posting.expires)
+            publisher: posting.publisher, permittedServers: .network, holders: [], own: own,
+            sha256: own == .complete ? posting.sha256 : nil, postedAt: posting.postedAt, expires: posting.expires,
+            isSegment: posting.isSegment)
     }
 }

@@ -71,12 +71,16 @@ struct DownloadEstimate {
     /// A holder whose copy is filling passes on only whole pieces, and no faster than it gets them.
     /// - Parameter rate: that of its source.
     func delay(_ time: inout Time, forFillingAt rate: Double) {
-        time.start += Self.pollTime + 2 * piece / rate
+        // Its readers all want each piece when it arrives, so their number counts even while the source is the limit.
+        time.start += Self.pollTime + 2 * piece / rate + min(time.sending - time.sendingIfIdle, size / rate) / 2
         time.send(forAtLeast: size / rate)
     }
 
-    /// The source's line has to carry the rest of the copy too, which is half of the file on average.
-    func delay(_ time: inout Time, forSendingCopyAt rate: Double) { time.send(forAtLeast: 1.5 * size / rate) }
+    /// The source's line has to carry the rest of the copy too, which is half of the file on average. And a download there delays
+    /// all who wait for the copy.
+    func delay(_ time: inout Time, forSendingCopyAt rate: Double, awaitedBy readers: Double) {
+        time.send(forAtLeast: (1.5 + readers / 2) * size / rate)
+    }
 
     /// - Parameter isConnected: whether the client has a connection to another node that is up to speed.
     @inline(__always)

@@ -59,7 +59,7 @@ extension NodeRunner {
                 alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
             },
             unreadable: { [fileStore, routing, identity] file, error in
-                guard support.copies.posting(of: file) == nil else {
+                guard !support.copies.hasBytes(of: file) else {
                     // The publisher offers a damaged copy again.
                     if (error as? any FileOpenError)?.lacksDescriptors != true {
                         Task { await support.copies.drop { $0.file == file } }
@@ -76,10 +76,10 @@ extension NodeRunner {
             },
             verification: CachingPieceVerifier(
                 manifest: { [fileStore, copies = supportedCopies] file in
-                    guard copies.posting(of: file) != nil else { return try fileStore.manifestIfStored(file) }
-                    if let manifest = copies.folder.manifest(of: file) { return manifest }
+                    guard copies.hasBytes(of: file) else { return try fileStore.manifestIfStored(file) }
+                    if let manifest = copies.manifest(of: file) { return manifest }
                     // The copy may have been dropped just now.
-                    guard copies.posting(of: file) == nil else { throw DamagedPiece(0) }
+                    guard !copies.hasBytes(of: file) else { throw DamagedPiece(0) }
                     return nil
                 }))
         services.operatorDetails = { [live = self.limits] in live.current.operatorDetails }

@@ -211,7 +211,8 @@ struct NodeRunner {
         roster = try SupporterRoster(in: database, writeQueue)
         supportedPublishers = try SupportedPublishers(in: database, writeQueue)
         supportedCopies = try SupportedCopies(
-            in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id))
+            in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id),
+            changed: { [routing] in routing.wakeWatchers(of: $0) })
         var site = Website.Settings(settings, node: identity.nodeID, locator, live: limits)
         library.readAppeal { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
         site.mirrorHosts = library.mirrorHosts

@@ -35,11 +35,12 @@ struct Auditor: Sendable {
         Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
     }
 
-    /// Audits a supporter for a random block of a file.
-    func audit(_ file: FileID, at url: String) async -> AuditOutcome {
+    /// Audits a supporter for a random block of a file, or for the first.
+    func audit(_ file: FileID, at url: String, isAtStart: Bool) async -> AuditOutcome {
         let evidence = try? await queue.perform { () -> (Posting, BlockProof)? in
             guard let manifest = fileStore.manifest(of: file), manifest.posting.length > .zero else { return nil }
-            let block = Int(Int64.random(in: 0..<manifest.posting.length.bytes) / PieceGeometry.blockSize.bytes)
+            let block =
+                isAtStart ? 0 : Int(Int64.random(in: 0..<manifest.posting.length.bytes) / PieceGeometry.blockSize.bytes)
             return try proof(ofBlock: block, of: manifest).map { (manifest.posting, $0) }
         }
         guard let (posting, proof) = evidence else { return .inconclusive }

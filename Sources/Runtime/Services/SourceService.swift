@@ -88,10 +88,7 @@ final class SourceService: SourceHost, Service {
         }
     }
 
-    func copies(of file: FileID) -> (whole: Int, filling: Int) {
-        let others = routing.file(file)?.holders.filter { $0.id != publisher.identity.nodeID } ?? []
-        return (others.count(where: \.isComplete), others.count { !$0.isComplete })
-    }
+    func helpers(with file: FileID) -> Int? { routing.withRouter { $0.helpers(with: file) } }
 
     func needsHelp(withFileOf length: ByteCount) -> Bool {
         routing.withRouter { [remaining = allowance.remaining] in $0.needsHelp(withFileOf: length, remaining: remaining)

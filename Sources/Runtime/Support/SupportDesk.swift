@@ -130,15 +130,18 @@ extension SupportDesk: SupportBackend {
 
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
         guard let id = copies.publisher(of: file), let address = publishers[id]?.address else { return nil }
-        let posting = copies.posting(of: file).flatMap {
-            publishers.contact(with: id).isLeased && mayHold($0) ? $0 : nil
-        }
-        if posting != nil { copies.noteRequest(for: file, at: clock.now) }
+        let copy = copies.copy(of: file)
+        let served = copy.flatMap { publishers.contact(with: id).isLeased && mayHold($0.posting) ? $0 : nil }
+        if served != nil { copies.noteRequest(for: file, at: clock.now) }
         // It has to be deleted, and the publisher has to learn that.
-        if copies.posting(of: file).map({ mayHold($0) }) == false { fetching.wake() }
+        if copy.map({ mayHold($0.posting) }) == false { fetching.wake() }
         return SupportedFile(
-            posting.map(RoutingFile.init(supporting:)), home: (isSecure ? address.secureURL : nil) ?? address.url)
+            served.map { RoutingFile(supporting: $0.posting, $0.own) },
+            home: (isSecure ? address.secureURL : nil) ?? address.url)
     }
+
+    func copy(of file: FileID) -> RoutingFile.OwnCopy { copies.copy(of: file)?.own ?? .none }
+    func readerWaits(at offset: Int64, of file: FileID) { copies.readerWaits(at: offset, of: file, clock.now) }
 
     func answer(_ body: [UInt8], from publisher: NodeID) async throws(HTTPError) -> [UInt8] {
         guard let known = publishers[publisher], known.isPartner else {
@@ -161,11 +164,15 @@ extension SupportDesk: SupportBackend {
         // The latest order is fetched first, since a crowd must not wait for an archive.
         var position = 0
         let deadline = clock.now + .seconds(2)
-        for posting in order.take where posting.publisher == publisher && !order.isEnded && mayHold(posting) {
-            guard posting.length <= report.lendable, copies.posting(of: posting.file) == nil, !copies.isWanted(posting),
+        for posting in order.take where posting.publisher == publisher && !order.isEnded {
+            guard mayHold(posting), posting.length <= report.lendable, copies.posting(of: posting.file) == nil,
+                !copies.isWanted(posting),
                 let yielding = space(of: publisher, beside: held).yielding(to: posting.length),
                 await release(yielding, until: deadline), copies.want(posting, at: position)
-            else { continue }
+            else {
+                copies.decline(posting)
+                continue
+            }
             position += 1
         }
         if !order.take.isEmpty { fetching.wake() }

@@ -1,9 +1,13 @@
+import Allowance
 import Catalogue
+import Dispatch
 import Library
 import Operations
+import Overlay
 import Primitives
 import ServiceLifecycle
 import Storage
+import Synchronization
 import Transport
 
 /// Runs a link to each supporter of this node. For the publishers that it supports itself, it fetches the offered files.
@@ -11,11 +15,6 @@ struct SupportService: Service {
     let desk: SupportDesk
     let offers: SupportOffers
     let context: SupporterLink.Context
-
-    /// A file is fetched in parts of this size, so that a broken connection loses little.
-    private static let partSize = ByteCount.mebibytes(4)
-    /// A part that fails again after this pause is given up.
-    private static let lastPause = Duration.seconds(16)
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
@@ -37,46 +36,67 @@ struct SupportService: Service {
     private func keepFetching() async {
         await desk.fetching.run {
             await desk.tidy()
-            while let posting = desk.copies.nextWanted, !Task.isCancelled {
+            while let part = desk.copies.nextPart(at: desk.clock.now), !Task.isCancelled {
                 var problem: String?
                 do {
-                    try await desk.copies.finish(posting, with: fetch(posting))
+                    guard try await fetch(part) else { continue }
                 } catch {
-                    try? await desk.copies.finish(posting, with: nil)
-                    problem = "The copy of “\(posting.name.printable)” has failed, and is tried again later: \(error)"
+                    await desk.copies.drop { $0 == part.posting }
+                    problem =
+                        "The copy of “\(part.posting.name.printable)” has failed, and is tried again later: \(error)"
                 }
-                desk.publishers.contacts.withLock { $0[posting.publisher]?.problem = problem }
+                desk.publishers.contacts.withLock { $0[part.posting.publisher]?.problem = problem }
             }
             return .seconds(60)
         }
     }
 
-    /// Nil if the file is no longer wanted.
-    private func fetch(_ posting: Posting) async throws -> IngestedFile? {
-        let ingest = try await desk.copies.disk.perform { try desk.copies.folder.ingest(expecting: posting.length) }
-        var (offset, backoff) = (Int64(0), Backoff(from: .seconds(2)))
-        while offset < posting.length.bytes {
-            guard desk.copies.isWanted(posting), let url = desk.publishers[posting.publisher]?.address.url else {
-                return nil
-            }
-            let part = offset..<min(offset + Self.partSize.bytes, posting.length.bytes)
-            switch await context.client.fetch(
-                posting.file, bytes: part, of: posting.length, from: posting.publisher, at: url)
-            {
-            case .success(let bytes):
-                try await ingest.write(bytes)
-                offset = part.upperBound
-                backoff.reset()
-            case .failure(let failure):
-                guard backoff.pause < Self.lastPause else { throw AdminError(.failed, failure.sentence) }
-                try await desk.fetching.pause(for: backoff.next(upTo: Self.lastPause))
-            }
+    /// Returns whether the copy has ended.
+    private func fetch(_ part: SupportedFills.Part) async throws -> Bool {
+        let (posting, copies) = (part.posting, desk.copies)
+        guard desk.mayHold(posting), let url = desk.publishers[posting.publisher]?.address.url else {
+            await copies.drop { $0 == posting }
+            return true
         }
-        let file = try await ingest.finish()
-        guard file.digests.fileID == posting.file, file.sha256 == posting.sha256 else {
+        if !copies.hasBytes(of: posting.file) {
+            try await copies.prepare(
+                posting, with: SupportedFills.servesEarly(posting) ? manifest(of: posting, at: url) : nil)
+        }
+        switch await context.client.fetch(
+            posting.file, bytes: part.bytes, of: posting.length, from: posting.publisher, at: url)
+        {
+        case .success(let bytes): guard try await copies.store(bytes, as: part) else { return false }
+        case .failure(let failure):
+            guard copies.isWanted(posting) else { return true }
+            guard let pause = copies.fail(part) else { throw AdminError(.failed, failure.sentence) }
+            try await desk.fetching.pause(for: pause)
+            return false
+        }
+        guard let manifest = try await DispatchQueue.global().perform({ try copies.folder.examine(posting) }) else {
             throw AdminError(.failed, "The publisher has sent wrong bytes.")
         }
-        return file
+        try await copies.finish(manifest)
+        return true
+    }
+
+    /// The hashes that the publisher gives to any reader; nil if it cannot afford that.
+    private func manifest(of posting: Posting, at url: String) async -> Manifest? {
+        let received = Mutex<[UInt8]>([])
+        let limit = 32 * posting.geometry.count + 65_536
+        var request = HTTPClientRequest(
+            "GET", url + PeerProtocol.path(of: posting.file, name: posting.name + ".manifest"))
+        request.timeLimit = .seconds(10)
+        _ = try? await context.client.download(
+            fromStranger: request, paying: .replication, accepting: { $0.status == 200 }
+        ) { bytes in
+            received.withLock {
+                $0 += bytes
+                return $0.count <= limit
+            }
+        }
+        let pieces = (try? Manifest(wireBytes: received.withLock(\.self)))?.pieces ?? []
+        let manifest = Manifest(posting: posting, pieces: pieces)
+        return manifest.isConsistent ? manifest : nil
     }
 }
 

@@ -2,6 +2,7 @@ import Catalogue
 import Dispatch
 import Overlay
 import Primitives
+import Routing
 import Storage
 import Synchronization
 import Transport
@@ -24,22 +25,59 @@ final class SupportedCopies: Sendable {
         var kept: [FileID: Instant] = [:]
         /// The publishers of files that were dropped. Readers who still come for these are sent back.
         var dropped: [FileID: NodeID] = [:]
+        var fills = SupportedFills()
+        /// The wanted files that have space on the disk. Without their manifest, nothing can be verified for readers yet.
+        var prepared: [FileID: Manifest?] = [:]
+
+        func wanted(_ file: FileID) -> Posting? {
+            shelves.values.lazy.compactMap { $0.wanted.first { $0.file == file } }.first
+        }
+
+        mutating func forget(_ posting: Posting) {
+            if dropped.count > SupportOrder.fileLimit { dropped = [:] }
+            shelves[posting.publisher]?.wanted.removeAll { $0 == posting }
+            (postings[posting.file], dropped[posting.file]) = (nil, posting.publisher)
+            (requests[posting.file], kept[posting.file]) = (nil, nil)
+            prepared.removeValue(forKey: posting.file)
+            fills.end(posting.file)
+        }
     }
 
     let folder: SupportedFolder
     let disk = DispatchQueue(label: "potluck.supported", qos: .utility)
     private let state = Mutex(State())
+    /// Called when the result of `copy` has changed.
+    private let changed: @Sendable (FileID) -> Void
 
-    init(in folder: PieceFolder, of publishers: [NodeID]) throws {
-        self.folder = SupportedFolder(in: folder)
+    init(in folder: PieceFolder, of publishers: [NodeID], changed: @escaping @Sendable (FileID) -> Void) throws {
+        (self.folder, self.changed) = (SupportedFolder(in: folder), changed)
         for posting in try self.folder.postings() {
             if publishers.contains(posting.publisher) { add(posting) } else { try self.folder.discard(posting.file) }
         }
     }
 
     func posting(of file: FileID) -> Posting? { state.withLock { $0.postings[file] } }
-    func publisher(of file: FileID) -> NodeID? { state.withLock { $0.postings[file]?.publisher ?? $0.dropped[file] } }
+    func publisher(of file: FileID) -> NodeID? {
+        state.withLock { ($0.postings[file] ?? $0.wanted(file))?.publisher ?? $0.dropped[file] }
+    }
+    /// Whether bytes of the file are on the disk.
+    func hasBytes(of file: FileID) -> Bool { state.withLock { $0.postings[file] != nil || $0.prepared[file] != nil } }
     var postings: [Posting] { state.withLock { Array($0.postings.values) } }
+
+    /// Nil if readers can neither get the file here nor wait for it.
+    func copy(of file: FileID) -> (posting: Posting, own: RoutingFile.OwnCopy)? {
+        state.withLock { state in
+            if let posting = state.postings[file] { return (posting, .complete) }
+            guard let posting = state.wanted(file), state.prepared[file] != .some(nil) else { return nil }
+            let own = state.fills.copy(of: posting)
+            return own == .none ? nil : (posting, own)
+        }
+    }
+
+    /// Nil if it is missing or damaged.
+    func manifest(of file: FileID) -> Manifest? {
+        state.withLock { $0.prepared[file] ?? nil } ?? folder.manifest(of: file)
+    }
 
     /// The space that the copies take, and will take once those that are wanted have arrived.
     var size: ByteCount {
@@ -101,20 +139,56 @@ final class SupportedCopies: Sendable {
         }
     }
 
-    var nextWanted: Posting? { state.withLock { $0.shelves.values.compactMap(\.wanted.first).randomElement() } }
+    /// The publisher may send readers for a file that it has offered, before it learns that this node does not fetch it.
+    func decline(_ posting: Posting) {
+        state.withLock { if $0.postings[posting.file] == nil, $0.wanted(posting.file) == nil { $0.forget(posting) } }
+    }
 
     func isWanted(_ posting: Posting) -> Bool {
         state.withLock { $0.shelves[posting.publisher]?.wanted.contains(posting) == true }
     }
 
-    /// - Parameter file: nil if the copy has failed.
-    func finish(_ posting: Posting, with file: IngestedFile?) async throws {
-        // All changes of the folder are made on this queue, so that none overtakes another.
+    func readerWaits(at offset: Int64, of file: FileID, _ now: Instant) {
+        state.withLock { if let posting = $0.wanted(file) { $0.fills.readerWaits(at: offset, in: posting, now) } }
+    }
+
+    func nextPart(at now: Instant) -> SupportedFills.Part? {
+        state.withLock { state in
+            let wanted = state.shelves.values.compactMap(\.wanted.first).randomElement()
+            return state.fills.next(else: wanted, at: now)
+        }
+    }
+
+    // All changes of the folder are made on one queue, so that none overtakes another.
+
+    func prepare(_ posting: Posting, with manifest: Manifest?) async throws {
         try await disk.perform { [self] in
-            defer { state.withLock { $0.shelves[posting.publisher]?.wanted.removeAll { $0 == posting } } }
-            guard let file, isWanted(posting) else { return }
-            try folder.keep(file, under: posting)
-            add(posting)
+            guard isWanted(posting) else { return }
+            try folder.prepare(posting)
+            state.withLock { $0.prepared[posting.file] = .some(manifest) }
+            changed(posting.file)
+        }
+    }
+
+    /// Returns whether the file has all its parts now.
+    func store(_ bytes: [UInt8], as part: SupportedFills.Part) async throws -> Bool {
+        try await disk.perform { [self] in
+            guard isWanted(part.posting) else { return false }
+            try folder.write(bytes, at: part.bytes.lowerBound, of: part.posting.file)
+            defer { changed(part.posting.file) }
+            return state.withLock { $0.fills.arrive(part) }
+        }
+    }
+
+    /// See `SupportedFills.fail`.
+    func fail(_ part: SupportedFills.Part) -> Duration? { state.withLock { $0.fills.fail(part) } }
+
+    func finish(_ manifest: Manifest) async throws {
+        try await disk.perform { [self] in
+            guard isWanted(manifest.posting) else { return }
+            try folder.keep(manifest)
+            add(manifest.posting)
+            changed(manifest.file)
         }
     }
 
@@ -137,30 +211,27 @@ final class SupportedCopies: Sendable {
     func drop(where isDropped: @escaping @Sendable (Posting) -> Bool) async {
         await disk.perform { [self] in
             let files = state.withLock { state in
-                let gone = state.postings.values.filter(isDropped)
-                if state.dropped.count > SupportOrder.fileLimit { state.dropped = [:] }
-                for posting in gone {
-                    (state.postings[posting.file], state.dropped[posting.file]) = (nil, posting.publisher)
-                    (state.requests[posting.file], state.kept[posting.file]) = (nil, nil)
-                }
-                for (publisher, var shelf) in state.shelves {
-                    shelf.wanted.removeAll(where: isDropped)
-                    if gone.contains(where: { $0.publisher == publisher }) {
-                        (shelf.files, shelf.edition) = (
-                            shelf.files.filter { state.postings[$0] != nil }, .random(in: 1 ... .max)
-                        )
-                    }
-                    state.shelves[publisher] = shelf
+                let whole = state.postings.values.filter(isDropped)
+                let gone = whole + state.shelves.values.flatMap(\.wanted).filter(isDropped)
+                for posting in gone { state.forget(posting) }
+                for publisher in Set(whole.map(\.publisher)) {
+                    let files = state.shelves[publisher]?.files.filter { state.postings[$0] != nil }
+                    state.shelves[publisher]?.files = files ?? []
+                    state.shelves[publisher]?.edition = .random(in: 1 ... .max)
                 }
                 return gone.map(\.file)
             }
-            // What cannot be deleted now is dropped again after the next start.
-            for file in files { try? folder.discard(file) }
+            for file in files {
+                // What cannot be deleted now is dropped again after the next start.
+                try? folder.discard(file)
+                changed(file)
+            }
         }
     }
 
     private func add(_ posting: Posting) {
         state.withLock { state in
+            state.forget(posting)
             (state.postings[posting.file], state.dropped[posting.file]) = (posting, nil)
             state.shelves[posting.publisher, default: Shelf()].files.append(posting.file)
         }
@@ -173,6 +244,6 @@ struct AllLocalFiles: LocalFileOpener {
     let supported: SupportedCopies
 
     func open(_ file: FileID) throws -> Int32 {
-        supported.posting(of: file) == nil ? try folder.open(file) : try supported.folder.open(file)
+        supported.hasBytes(of: file) ? try supported.folder.open(file) : try folder.open(file)
     }
 }

@@ -107,7 +107,8 @@ struct SupporterLink {
             guard await choice.permitted(among: [file], for: account)?.isEmpty == false else {
                 return .auditedBlock(.inconclusive)
             }
-            return .auditedBlock(await context.auditor.audit(file, at: readersURL))
+            let isJustBegun = !holder.copies.held.contains(file) && !holder.filling.contains(file)
+            return .auditedBlock(await context.auditor.audit(file, at: readersURL, isAtStart: isJustBegun))
         case .auditWhole(let file):
             guard let posting = await choice.permitted(among: [file], for: account)?.first else {
                 return .auditedWhole(.inconclusive)
@@ -172,7 +173,7 @@ struct SupporterLink {
         let served = holder.served
         context.routing.apply(.node(holder.routingNode(at: supporter.url)))
         context.routing.apply(.secureURL(id, holder.secureURL))
-        context.routing.apply(.supporter(id, files: served))
+        context.routing.apply(.supporter(id, files: served, filling: holder.filling))
         var view = SupporterView(supporter.node, at: supporter.url, supporter.terms)
         view.state = holder.report.map { $0.lendable > .mebibytes(1) ? .serving : .exhausted } ?? .silent
         (view.files, view.hasHTTPS) = (served.count, supporter.url.hasPrefix("https:") || holder.secureURL != nil)

@@ -162,7 +162,12 @@ extension VirtualNetwork {
     }
 
     mutating func checkBytes(of file: FileID, _ pieces: Range<Int>, at run: Run) {
-        if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file })
+        let support = nodes[run.node].process?.support
+        let isFetched = support?.wanted.contains {
+            $0.file == file && support?.fills.copy(of: $0).covers($0.geometry.bytes(of: pieces)) == true
+        }
+        if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file }),
+            isFetched != true
         {
             judge(.missingBytes, at: run.node, "serves bytes that it does not have")
         }

@@ -21,14 +21,10 @@ final class VirtualLink {
 
 /// What a supporter loses in a crash.
 struct SupporterMemory {
-    struct Copying {
-        let posting: Posting
-        var received = 0
-        var backoff = Backoff(from: .seconds(2))
-    }
-
     var wanted: [Posting] = []
-    var copying: Copying?
+    var fills = SupportedFills()
+    /// The part that is on its way, or whose pause is running.
+    var copying: SupportedFills.Part?
     var orderedAt: Instant?
     /// What it has last said that it lends.
     var reported: ByteCount?

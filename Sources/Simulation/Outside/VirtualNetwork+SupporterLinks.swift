@@ -128,7 +128,8 @@ extension VirtualNetwork {
         link.holder.handle(event, at: now)
         checkers.outside.note(event, of: index)
         route(.node(link.holder.routingNode(at: nodes[index].card.value.url)), to: index, at: run)
-        process.publicServer.router.apply(.supporter(nodes[index].id, files: link.holder.served))
+        process.publicServer.router.apply(
+            .supporter(nodes[index].id, files: link.holder.served, filling: link.holder.filling))
         if link.holder.hasSentWrongBytes {
             (nodes[index].isExcluded, process.links[index]) = (true, nil)
             process.publicServer.router.apply(.nodeGone(nodes[index].id))
@@ -198,7 +199,7 @@ extension VirtualNetwork {
     private mutating func audit(_ file: FileID, upTo limit: ByteCount, outside index: Int, by run: Run) -> (
         AuditOutcome, Duration
     ) {
-        guard isServing(file, at: index, to: run.node),
+        guard isServing(file, at: index, to: run.node, mayWait: true),
             let length = nodes[index].process?.publicServer.router[file]?.length,
             sendOutside(Self.headCost, then: .tellTraffic(run), after: .zero, at: run),
             let time = download(min(length, limit), outside: index, by: run)

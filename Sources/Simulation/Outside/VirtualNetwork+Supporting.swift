@@ -8,8 +8,6 @@ internal import Routing
 extension VirtualNetwork {
     /// After so long without an order, it sends all readers back.
     static let supportLease = Duration.seconds(2 * 3600)
-    private static let partSize = ByteCount.mebibytes(4)
-    private static let lastPartPause = Duration.seconds(16)
 
     mutating func answerOrder(_ take: [Posting], _ dropped: [FileID], step: Int, from publisher: Run, at run: Run) {
         let node = nodes[run.node]
@@ -35,6 +33,7 @@ extension VirtualNetwork {
             return true
         }
         process.support.wanted.insert(contentsOf: accepted, at: 0)
+        for posting in accepted { route(filling: posting, at: run) }
         (report.files, report.isFetching) = (node.supported.map(\.file), !process.support.wanted.isEmpty)
         report.sequences = Dictionary(uniqueKeysWithValues: node.supported.map { ($0.file, $0.sequence) })
         (process.support.orderedAt, process.support.reported) = (now, report.lendable)
@@ -76,17 +75,12 @@ extension VirtualNetwork {
         guard let process = nodes[run.node].process, let publisher = nodes[run.node].machine.role.publisher else {
             return
         }
-        if process.support.copying.map({ process.support.wanted.contains($0.posting) }) != true {
-            process.support.copying = process.support.wanted.first.map { SupporterMemory.Copying(posting: $0) }
-        }
+        process.support.copying = process.support.fills.next(else: process.support.wanted.first, at: now)
         guard let copying = process.support.copying else { return }
-        let geometry = copying.posting.geometry
-        let pieces = (copying.received..<geometry.count).prefix(
-            max(1, Int(Self.partSize.bytes) / geometry.bytes(of: 0).count))
         numbers += 1
         let id = PieceFetchID(UInt64(numbers))
         process.publicServer.fetches.insert(id)
-        let arrival = SimulationEvent.fetch(id, copying.posting.file, pieces: pieces, by: run, from: publisher)
+        let arrival = SimulationEvent.fetch(id, copying.posting.file, pieces: copying.pieces, by: run, from: publisher)
         if !sendOutside(Self.headCost, then: arrival, after: delay(from: run.node, to: publisher), at: run) {
             schedule(.fetchEnded(id, .failed, run))
         }
@@ -96,21 +90,34 @@ extension VirtualNetwork {
         link(to: index, at: currentRun(of: publisher))?.holder.copies.offered.contains { $0.file == file } == true
     }
 
-    /// - Parameter received: the pieces that the supporter now has; nil if the part has failed.
-    mutating func endPart(received: Int?, at run: Run) {
-        guard let process = nodes[run.node].process, var copying = process.support.copying else { return }
-        let (posting, isGivenUp) = (copying.posting, received == nil && copying.backoff.pause >= Self.lastPartPause)
-        let pause = received != nil || isGivenUp ? .zero : copying.backoff.next(upTo: Self.lastPartPause)
-        process.support.copying = received.map { SupporterMemory.Copying(posting: posting, received: $0) } ?? copying
-        if isGivenUp || received == posting.geometry.count {
-            if !isGivenUp, process.support.wanted.contains(posting) {
-                nodes[run.node].supported.append(posting)
-                route(supported: posting, at: run)
-                measures.copying.completed(posting.file, at: run.node, when: now)
-            }
+    mutating func endPart(hasArrived: Bool, at run: Run) {
+        guard let process = nodes[run.node].process, let part = process.support.copying else { return }
+        let posting = part.posting
+        if !hasArrived {
+            if let pause = process.support.fills.fail(part) { return schedule(.outside(.fetchPart, run), after: pause) }
+            if process.support.wanted.contains(posting) { drop([posting.file], atSupporter: run.node) }
+        } else if process.support.fills.arrive(part) {
+            process.support.fills.end(posting.file)
             process.support.wanted.removeAll { $0 == posting }
+            nodes[run.node].supported.append(posting)
+            route(supported: posting, at: run)
+            measures.copying.completed(posting.file, at: run.node, when: now)
+        } else if process.support.wanted.contains(posting) {
+            route(filling: posting, at: run)
         }
-        if pause == .zero { fetchPart(at: run) } else { schedule(.outside(.fetchPart, run), after: pause) }
+        fetchPart(at: run)
+    }
+
+    func readerWaits(at offset: Int64, of file: FileID, atSupporter index: Int) {
+        guard let process = nodes[index].process, let posting = process.support.wanted.first(where: { $0.file == file })
+        else { return }
+        process.support.fills.readerWaits(at: offset, in: posting, now)
+    }
+
+    private func route(filling posting: Posting, at run: Run) {
+        guard let process = nodes[run.node].process, SupportedFills.servesEarly(posting) else { return }
+        let file = RoutingFile(supporting: posting, process.support.fills.copy(of: posting))
+        process.publicServer.router.apply(.file(file))
     }
 
     func route(supported posting: Posting, at run: Run) {
@@ -121,6 +128,7 @@ extension VirtualNetwork {
         nodes[index].supported.removeAll { files.contains($0.file) }
         nodes[index].process?.support.wanted.removeAll { files.contains($0.file) }
         for file in files {
+            nodes[index].process?.support.fills.end(file)
             nodes[index].process?.publicServer.router.apply(.fileGone(file))
             measures.copying.removed(file, at: index, when: now)
         }

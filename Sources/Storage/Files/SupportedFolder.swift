@@ -24,18 +24,33 @@ public struct SupportedFolder: Sendable {
         return postings
     }
 
-    public func ingest(expecting length: ByteCount) throws(StorageError) -> Ingest {
+    /// Reserves the space for a copy.
+    public func prepare(_ posting: Posting) throws(StorageError) {
         try makeDirectory(files.path)
-        try makeDirectory(files.incomingPath)
-        return try files.ingest(expecting: length)
+        try discard(posting.file)
+        try files.prepare(posting.file, length: posting.length, isDurable: false)
     }
 
-    public func keep(_ file: IngestedFile, under posting: Posting) throws(StorageError) {
-        try discard(posting.file)
-        try file.commit()
-        try makeFile(
-            manifestPath(of: posting.file), Manifest(posting: posting, pieces: file.digests.pieces).wireBytes,
-            mode: 0o600)
+    public func write(_ bytes: [UInt8], at offset: Int64, of file: FileID) throws(StorageError) {
+        try OpenFile(files.path(of: file), O_WRONLY).write(bytes, at: offset)
+    }
+
+    /// Reads a copy whose parts are all written, and makes it durable. Nil unless it has the posted bytes.
+    public func examine(_ posting: Posting) throws(StorageError) -> Manifest? {
+        var hasher = RemoteHasher()
+        try read(0..<posting.length.bytes, of: posting.file) {
+            hasher.update(Array($0))
+            return true
+        }
+        let file = hasher.finish()
+        guard file.digests.fileID == posting.file, file.sha256 == posting.sha256 else { return nil }
+        try files.synchronize([posting.file])
+        return Manifest(posting: posting, pieces: file.digests.pieces)
+    }
+
+    /// From now on, the copy counts as whole.
+    public func keep(_ manifest: Manifest) throws(StorageError) {
+        try makeFile(manifestPath(of: manifest.file), manifest.wireBytes, mode: 0o600)
     }
 
     /// Puts a later posting of a copy in the place of its present one.

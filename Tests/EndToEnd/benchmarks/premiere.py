@@ -1,21 +1,20 @@
 """24 people want a new film from a publisher on 20 Mbit/s. Its friends on 100 Mbit/s run nodes, or nginx as a cache."""
 
-import http.client
 import itertools
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from statistics import median
-from urllib.parse import urljoin, urlsplit
 
+from harness.audience import Browser
 from harness.figures import Broken, Figures
 from harness.internet import NEEDS, TIMEOUT, Host, Internet
 from harness.network import Folder, until
 from harness.scenes import single
-from harness.source_scene import BROWSER, write
+from harness.source_scene import write
 
 PEOPLE, ARRIVAL_SECONDS = 24, 12
 # The film has 1.2 Mbit/s, and lasts ten minutes. PeerTube's player reads its head, and then ranges of four seconds.
@@ -35,37 +34,17 @@ CACHE = """location / {{
 }}"""
 
 
-@dataclass
-class Person:
-    """Keeps its connections, as a browser does."""
+class Person(Browser):
+    def __init__(self, link: str, film: bytes) -> None:
+        super().__init__(TIMEOUT)
+        self.link, self.film, self.arrival = link, film, time.monotonic()
+        # For a viewer, how long the picture has stood still; otherwise how long the download has taken.
+        self.seconds = 0.0
 
-    link: str
-    film: bytes
-    connections: dict[str, http.client.HTTPConnection] = field(default_factory=dict)
-    # When each machine has begun its first answer with bytes.
-    first_bytes: dict[str, float] = field(default_factory=dict)
-    # For a viewer, how long the picture has stood still; otherwise how long the download has taken.
-    seconds: float = 0
-
-    def fetch(self, first: int = 0, count: int | None = None) -> None:
-        url, fields = self.link, {"User-Agent": BROWSER} | ({"Range": f"bytes={first}-{first + count - 1}"} if count else {})
-        for _ in range(6):
-            parts = urlsplit(url)
-            connection = self.connections.setdefault(parts.netloc, http.client.HTTPConnection(parts.netloc, timeout=TIMEOUT))
-            try:
-                connection.request("GET", url.partition(parts.netloc)[2], headers=fields)
-                response = connection.getresponse()
-            except ConnectionError:
-                connection.close()
-                continue
-            if response.status != 302:
-                self.first_bytes.setdefault(parts.hostname, time.monotonic())
-                if response.read() != self.film[first : first + (count or LENGTH)]:
-                    raise Broken(f"{url} answers {response.status}, and not with the film")
-                return
-            response.read()
-            url = urljoin(url, response.headers["Location"])
-        raise Broken(f"{self.link} leads to no bytes")
+    def fetch(self, first: int | None = None, count: int = LENGTH) -> None:
+        response = self.open(self.link, first, count)
+        if response.read() != self.film[first or 0 : (first or 0) + count]:
+            raise Broken(f"{self.sender} answers {response.status}, and not with the film")
 
     def watch(self) -> None:
         self.fetch(0, HEAD)
@@ -78,9 +57,8 @@ class Person:
             time.sleep(max(0, plays_until - BUFFER_SECONDS - time.monotonic()))
 
     def download(self) -> None:
-        began = time.monotonic()
         self.fetch()
-        self.seconds = time.monotonic() - began
+        self.seconds = time.monotonic() - self.arrival
 
 
 def start_nginx(host: Host, folder: Path, server: str) -> str:
@@ -108,7 +86,8 @@ def start_nodes(internet: Internet, folder: Folder, home: Host, friends: list[Ho
 class Outcome:
     # In films.
     sent: float
-    served_whole: int
+    # The people who have come before the first one whom a friend has helped.
+    early: int
     until_help: float
     seconds: float
 
@@ -123,20 +102,19 @@ def play(program: str, folder: Folder, start: Callable[..., list[str]], count: i
 
         def attend(number: int, base: str) -> Person:
             time.sleep(ARRIVAL_SECONDS * number / PEOPLE)
-            person = Person(base + "/films/film.mp4", film)
-            with hosts[number].entered():
+            with hosts[number].entered(), Person(base + "/films/film.mp4", film) as person:
                 act(person)
-            for connection in person.connections.values():
-                connection.close()
             return person
 
         with ThreadPoolExecutor(PEOPLE) as threads:
             people = list(threads.map(attend, range(PEOPLE), itertools.cycle(bases)))
-        helped = [at for person in people for address, at in person.first_bytes.items() if address != home.addresses[4]]
+        helped = [person for person in people if set(person.first_answers) != {home.addresses[4]}]
+        answers = [at for person in helped for address, at in person.first_answers.items() if address != home.addresses[4]]
+        accepted = min((person.arrival for person in helped), default=began)
         return Outcome(
             sent=(home.sent() - before) / LENGTH,
-            served_whole=sum(list(person.first_bytes) == [home.addresses[4]] for person in people),
-            until_help=min(helped, default=float("inf")) - began,
+            early=sum(person.arrival < accepted for person in people),
+            until_help=min(answers, default=float("inf")) - began,
             seconds=median(person.seconds for person in people),
         )
 
@@ -156,8 +134,8 @@ def compare(count: int, act: Callable[[Person], None], program: str, folder: Fol
         figures.number("the median download takes", nodes.seconds, "s")
     figures.number("  with caches", caches.seconds, "s")
     # Nothing can move a download that has begun at the publisher.
-    early = nodes.served_whole if act is Person.download else 0
-    figures.number("downloads that begin at the publisher", early, digits=0)
+    early = nodes.early if act is Person.download else 0
+    figures.number("downloads that begin before friends help", early, digits=0)
     rest = nodes.sent - early
     figures.aim_at_most("films that it sends beside these", rest, 1.5)
     figures.number("  with caches", caches.sent)

@@ -139,7 +139,7 @@ final class SourceWorld: Sendable {
 
     final class Claims: SourceOutlet {
         let state = Mutex<(files: [String: FileID], withCopies: Set<FileID>, ended: [FileID])>(([:], [], []))
-        let helpers = Mutex<(exist: Bool, areNeeded: Bool, copies: [FileID: (Int, Int)])>((false, false, [:]))
+        let helpers = Mutex<(exist: Bool, areNeeded: Bool, copies: [FileID: Int])>((false, false, [:]))
         let own = NodeID(.zero)
 
         var ended: [FileID] { state.withLock(\.ended) }
@@ -148,7 +148,7 @@ final class SourceWorld: Sendable {
         func stands(_ file: FileID, at key: String) -> Bool { state.withLock { $0.files[key] == file } }
         func tie(_ file: FileID, to reading: OriginReading, of source: String) {}
         func hasHelpers() -> Bool { helpers.withLock(\.exist) }
-        func copies(of file: FileID) -> (whole: Int, filling: Int) { helpers.withLock { $0.copies[file] } ?? (0, 0) }
+        func helpers(with file: FileID) -> Int? { helpers.withLock { $0.copies[file] } }
         func needsHelp(withFileOf length: ByteCount) -> Bool { helpers.withLock(\.areNeeded) }
 
         func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) {

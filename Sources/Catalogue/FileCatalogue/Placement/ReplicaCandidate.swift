@@ -3,6 +3,7 @@ public import Primitives
 /// A member or supporter that may be offered a file.
 public struct ReplicaCandidate {
     private static let region = FileCatalogue.Constants.regionKilometres
+    private static let segmentsInAnHour: Int64 = 1200
 
     let member: NodeID
     let place: Place?
@@ -16,10 +17,13 @@ public struct ReplicaCandidate {
     ) {
         (self.member, self.place) = (member, place)
         distance = place == nil ? 0 : Self.region
-        let timesOver = remaining.bytes / max(posting.length.bytes, 1)
+        // All segments of a stream go to the same members, whose viewers keep their connections.
+        let (subject, count) =
+            posting.isSegment ? (FileID(posting.publisher.bytes), Self.segmentsInAnHour) : (posting.file, 1)
+        let timesOver = remaining.bytes / max(posting.length.bytes, 1) / count
         // Allowance beyond eight times the file's length makes no difference.
         spare = min(4, Int64.bitWidth - timesOver.leadingZeroBitCount)
-        weight = Rendezvous.weight(of: member, for: posting.file)
+        weight = Rendezvous.weight(of: member, for: subject)
         for place in places { keepAway(from: place) }
     }
 
