@@ -39,7 +39,10 @@ import Testing
         var world = try world(friends: 1, role: ", supports: studio", seed: seed)
         let (report, spent) = (world.report(), world.network.measures.spent[0])
         #expect(report.violations.isEmpty && report.service.publishers.map(\.served) == [24])
-        #expect(spent.serving + spent.replication < .megabytes(250))
+        // A supporter does not measure its publisher's line, so four readers have to show that it is full.
+        #expect(spent.serving < .megabytes(410) && spent.replication < .megabytes(110))
+        let median: Double? = report.service.downloads.network.median
+        #expect(median ?? .infinity < 55)
     }
 
     @Test(arguments: ["crash", "pause"], ["", ", supports: studio"]) func `is served although a filling friend fails`(
