@@ -89,6 +89,29 @@ import Testing
         #expect(await world.paths.paths.isEmpty)
     }
 
+    @Test(arguments: all) func `sends no old bytes under a name that a restarted stream uses again`(
+        kind: SourceWorld.Kind
+    ) async throws {
+        let world = try SourceWorld(kind) { $0.live = true }
+        for run in 1...2 {
+            let id = try world.write(
+                sample(1200, seed: UInt64(run)), to: "init.mp4", age: 4000 - 1000 * Int64(run),
+                fields: ["Cache-Control": "max-age=31557600"])
+            try write(upTo: run, in: world)
+            try await watch(in: world)
+            #expect(try await world.read("init.mp4") == id)
+            world.time.advance(by: .seconds(2))
+        }
+    }
+
+    @Test(arguments: all) func `sends a playlist as soon as it is back`(kind: SourceWorld.Kind) async throws {
+        let world = try SourceWorld(kind) { $0.live = true }
+        #expect(await world.status(of: "a.m3u8") == .notFound)
+        try write(upTo: 1, in: world)
+        world.time.advance(by: .milliseconds(600))
+        #expect(try await watch(in: world) == playlist(upTo: 1))
+    }
+
     @Test func `is told from a film by its playlist`() async throws {
         let world = try SourceWorld(.folder)
         try world.write(playlist(upTo: 1) + Array("#EXT-X-ENDLIST\n".utf8), to: "film/a.m3u8")

@@ -63,6 +63,7 @@ extension SourcePaths {
             let stream = paths[key]?.stream, stream.version != version.routing.id
         else { return }
         paths[key]?.stream?.version = version.routing.id
+        playlistChanges += 1
         if let earlier = stream.version { Task { await forget(earlier, ofPlaylistAt: key) } }
         guard version.routing.length <= StreamPart.longestPlaylist, (try? await version.content()) != nil,
             let bytes = try? await DispatchQueue.global().perform({
@@ -70,11 +71,8 @@ extension SourcePaths {
             })
         else { return }
         let added = paths[key]?.stream?.playlist.take(String(decoding: bytes, as: UTF8.self)) ?? []
-        for segment in added.compactMap({ self.key(of: $0, beside: key) }) {
-            // A stream that begins anew may use its names again.
-            paths[segment]?.phase.doubtFile()
-            if paths[key]?.stream?.playlist.hasAudience(at: clock.now()) == true { Task { await prepare(segment) } }
-        }
+        guard paths[key]?.stream?.playlist.hasAudience(at: clock.now()) == true else { return }
+        for segment in added.compactMap({ self.key(of: $0, beside: key) }) { Task { await prepare(segment) } }
     }
 
     private func forget(_ version: FileID, ofPlaylistAt key: String) async {

@@ -27,6 +27,8 @@ actor SourcePaths {
         var postableAt: Instant? = .zero
         var crowd = Crowd()
         var stream: Stream?
+        /// `playlistChanges` when the origin was last asked.
+        var askedAtChange = 0
         /// Since when the origin has answered only with a web page.
         var pageSince: Instant?
         /// Until then, the site is known to answer for the old link.
@@ -75,6 +77,9 @@ actor SourcePaths {
     var nextCheck = Instant.zero
     /// The latest file for whose copies a crowd has hoped in vain.
     var unhelped: (key: String, at: Instant)?
+    /// Each new version of a live playlist has all segments checked again. A stream that begins anew may use its names again, also
+    /// those of keys and of the segment that initialises a player.
+    var playlistChanges = 0
     private(set) var waiting: [String: [(until: Instant, reader: CheckedContinuation<PathPhase.Step?, Never>)]] = [:]
     /// One timer serves all who wait, since setting one takes longer than most look-ups in a folder.
     private var timer: (due: Instant, task: Task<Void, Never>)?
@@ -94,6 +99,13 @@ actor SourcePaths {
     }
 
     nonisolated var name: String { pieces.name }
+
+    /// What a stream lacks now may be there in a moment.
+    private var timing: PathPhase.Timing {
+        var timing = pieces.origin.habits.timing
+        if pieces.source.live == true { timing.pause = min(timing.pause, LivePlaylist.lifetime) }
+        return timing
+    }
 
     /// Nil if there is no such file, but perhaps a folder.
     func file(for wish: Wish) async throws -> PathFile? {
@@ -147,8 +159,10 @@ actor SourcePaths {
             path.phase.doubtFile()
         }
         let needsSureLength = lacksSureLength(path, for: wish)
-        if needsSureLength { path.phase.doubtFile() }
-        let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, habits.timing, at: now)
+        if needsSureLength || path.askedAtChange != playlistChanges && pieces.source.streamPart(at: key) == .segment {
+            path.phase.doubtFile()
+        }
+        let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, timing, at: now)
         if case .ask = step, habits.isRemote, case let pause = try wish.admit(), pause > .zero {
             // Other readers of this file do not wait for this one's turn.
             try await clock.sleep(for: pause)
@@ -156,6 +170,7 @@ actor SourcePaths {
             admitted.admit = { .zero }
             return try await self.step(for: admitted)
         }
+        if case .ask = step { path.askedAtChange = playlistChanges }
         path.usedAt = now
         paths[key] = path
         switch step {
@@ -208,7 +223,7 @@ actor SourcePaths {
     private func giveUp(_ due: Instant) {
         timer = nil
         for (key, readers) in waiting {
-            let step = paths[key]?.phase.giveUp(pieces.origin.habits.timing, at: clock.now())
+            let step = paths[key]?.phase.giveUp(timing, at: clock.now())
             for (until, reader) in readers {
                 if until <= due { reader.resume(returning: step) } else { setTimer(until) }
             }
@@ -237,7 +252,7 @@ actor SourcePaths {
     /// Has a path checked for which no reader waits.
     func check(_ key: String) async {
         paths[key]?.phase.doubtFile()
-        guard case .ask = paths[key]?.phase.request(pieces.origin.habits.timing, at: clock.now()) else { return }
+        guard case .ask = paths[key]?.phase.request(timing, at: clock.now()) else { return }
         await ask(key, wantsBytes: paths[key]?.isDistrusted == true)
     }
 
@@ -266,7 +281,7 @@ actor SourcePaths {
         if isRetired { result = .success(.missing(.notFound)) }
         health.note(result, of: key, at: clock.now())
         let answer = take(result, at: key, isDistrusted: isDistrusted)
-        let step = paths[key]?.phase.answered(answer, origin.habits.timing, at: clock.now())
+        let step = paths[key]?.phase.answered(answer, timing, at: clock.now())
         for (_, reader) in waiting.removeValue(forKey: key) ?? [] { reader.resume(returning: step) }
         // A segment's copies expire without a message.
         guard paths[key]?.phase.hasLostFile == true, paths[key]?.posted?.record.expires == nil else { return }

@@ -36,7 +36,9 @@ public struct SupportNeeds: Sendable {
             }
         var plan = SupportPlan(for: id, among: helpers, SupportPlan.Means(usage, withheld), at: now, permits: permits) {
             id in
-            guard let own = files.file(id, at: now), own.posting.isForSupporters, own.posting.expires ?? .latest > wall
+            // The viewers of a segment are gone by the time that a supporter has it.
+            guard let own = files.file(id, at: now), own.posting.isForSupporters, !own.posting.isSegment,
+                own.posting.expires ?? .latest > wall
             else { return nil }
             return SupportPlan.File(
                 own: own, isNew: own.posting.postedAt >= start && wall - own.posting.postedAt < .seconds(3600),

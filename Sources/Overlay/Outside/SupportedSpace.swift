@@ -53,7 +53,6 @@ extension RoutingFile {
         self.init(
             id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
             publisher: posting.publisher, permittedServers: .network, holders: [], own: own,
-            sha256: own == .complete ? posting.sha256 : nil, postedAt: posting.postedAt, expires: posting.expires,
-            isSegment: posting.isSegment)
+            sha256: own == .complete ? posting.sha256 : nil, postedAt: posting.postedAt, expires: posting.expires)
     }
 }

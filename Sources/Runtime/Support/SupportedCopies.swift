@@ -51,9 +51,12 @@ final class SupportedCopies: Sendable {
 
     init(in folder: PieceFolder, of publishers: [NodeID], changed: @escaping @Sendable (FileID) -> Void) throws {
         (self.folder, self.changed) = (SupportedFolder(in: folder), changed)
-        for posting in try self.folder.postings() {
+        let (whole, begun) = try self.folder.postings()
+        for posting in whole {
             if publishers.contains(posting.publisher) { add(posting) } else { try self.folder.discard(posting.file) }
         }
+        // Their readers come back here.
+        for posting in begun where publishers.contains(posting.publisher) { _ = want(posting, at: 0) }
     }
 
     func posting(of file: FileID) -> Posting? { state.withLock { $0.postings[file] } }
@@ -164,7 +167,7 @@ final class SupportedCopies: Sendable {
     func prepare(_ posting: Posting, with manifest: Manifest?) async throws {
         try await disk.perform { [self] in
             guard isWanted(posting) else { return }
-            try folder.prepare(posting)
+            try folder.prepare(posting, with: manifest)
             state.withLock { $0.prepared[posting.file] = .some(manifest) }
             changed(posting.file)
         }

@@ -14,6 +14,7 @@ extension Topology {
                     share: .megabytes(index == 0 ? 400 : one(of: [30, 400])),
                     uplink: index == 0 ? .kibibytes(300) : .megabytes(one(of: [1, 20]))))
         }
+        if seed.isMultiple(of: 3) { nodes[nodes.count - 1].role = .supporter(of: 0) }
         clients = nodes.map { Region(place: $0.place) }
         files = [File(length: .megabytes(one(of: [2, 8])), publisher: 0, postedAt: .seconds(30))]
         (demand.ranged, demand.resumes, demand.retries) = (0.5, true, true)

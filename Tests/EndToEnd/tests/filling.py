@@ -23,7 +23,7 @@ SMALL_SHARE = 150_000_000
 
 
 def supporter(program: str, folder: Folder, figures: Figures) -> None:
-    """Its copy would take more than two minutes."""
+    """Its copy would take more than two minutes, and a crash interrupts it."""
     film = write(folder.path / "film.mp4", LENGTH)
     with Internet(program, folder) as internet, Browser(TIMEOUT) as browser:
         home = internet.node("home", internet.host("DE", families=(4,), up=3), is_named=False)
@@ -42,6 +42,10 @@ def supporter(program: str, folder: Folder, figures: Figures) -> None:
             end = browser.open(link.replace(home.host, ben.host), LENGTH - 200_000).read()
             figures.expect("it sends the film's end", (end == film[-200_000:], browser.sender), (True, ben.host))
             figures.expect("  before its copy is complete", list(ben.data.glob("files/supported/*/*.manifest")), [])
+            ben.kill()
+            ben.start()
+            until(TIMEOUT, ben.is_up, "the supporter is back")
+            until(TIMEOUT, is_sent_there, "readers are sent there again")
             response = browser.open(link.replace(home.host, ben.host))
             home.site.set_line(100)
             figures.expect("a download goes on while the copy is completed", (response.read() == film, browser.sender), (True, ben.host))
