@@ -16,7 +16,8 @@ import Testing
     private func write(upTo last: Int, in world: SourceWorld) throws {
         try world.write(sample(100_000, seed: UInt64(last)), to: "s\(last).ts")
         // A later version may have the same date and length.
-        let fields = ["Cache-Control": "no-cache, no-store", "ETag": "\"\(last)\""]
+        var fields = ["Cache-Control": "no-cache, no-store"]
+        if world.kind == .website { fields["ETag"] = "\"\(last)\"" }
         try world.write(playlist(upTo: last), to: "a.m3u8", fields: fields)
     }
 

@@ -85,13 +85,13 @@ struct WithdrawalTableTests {
     @Test
     func `of many that flood displace those of whoever has most, and this node's own last`() {
         var keeper = Keeper(own: own, limits: Self.small())
-        var mine: [Withdrawal] = []
-        for seed in 1...10 {
+        for seed in 1...20 {
             let manifest = Sample.manifest(length: .kibibytes(1), publisher: own, replicas: 0, seed: UInt64(seed))
             keeper.bench.tell(.posted(.believed(manifest), sha256: manifest.posting.sha256))
-            mine.append(manifest.posting.withdrawal)
             keeper.write(keeper.bench.tell(.withdrawalSigned(.believed(manifest.posting.withdrawal))))
         }
+        let mine = keeper.known(by: own)
+        #expect(mine.count == Self.small().withdrawalsPerPublisher)
         let kept = (0..<5).map { withdrawal($0, by: honest) }
         keeper.hear(kept)
         for number in 0..<UInt64(600) {

@@ -21,7 +21,7 @@ final class SourceWorld: Sendable {
     let server: ServerInMemory
     let claims = Claims()
     let paths: SourcePaths
-    private let kind: Kind
+    let kind: Kind
     private let host: Host
     private let root: URL
 
