@@ -1,4 +1,5 @@
 import Primitives
+import TestSupport
 import Testing
 
 @testable import Catalogue
@@ -32,6 +33,30 @@ import Testing
             try [200, 195, 180, 3600, nil].map { try posting(1, lifetime: $0).isSegment } == [
                 true, true, false, false, false,
             ])
+    }
+
+    /// Posts ten segments a second at the first node.
+    private func stream(_ seeds: Range<UInt64>, in world: inout World) -> [FileID] {
+        seeds.map { seed in
+            world.run(for: .milliseconds(100))
+            let posted = Sample.wall + (world.now - .zero)
+            let segment = Sample.manifest(
+                length: .kibibytes(70), publisher: Sample.node(0), replicas: 2, seed: seed, postedAt: posted,
+                expires: posted + Posting.segmentLifetime)
+            world.post(segment, on: 0)
+            return segment.file
+        }
+    }
+
+    @Test func `do not wait behind the archive of their publisher`() {
+        var world = World(3, seed: 1)
+        let archive = (100..<1600 as Range<UInt64>).map {
+            Sample.manifest(length: .kibibytes(20), publisher: Sample.node(0), replicas: 2, seed: $0)
+        }
+        for manifest in archive { world.post(manifest, on: 0) }
+        let segments = stream(0..<10, in: &world)
+        world.run(for: .seconds(60)) { world in segments.allSatisfy { world.holders(of: $0).count == 3 } }
+        #expect(archive.count { world.holders(of: $0.file).count == 3 } < 1000)
     }
 
     @Test func `all go to the same member, which can afford the stream`() throws {

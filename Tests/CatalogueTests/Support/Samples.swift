@@ -14,7 +14,7 @@ enum Sample {
     static func manifest(
         length: ByteCount, publisher: NodeID, replicas: UInt8 = 3, seed: UInt64 = 1,
         audience: PermittedHolders = .network, key: LinkKey? = nil,
-        mediaType: String = "video/webm", postedAt: WallTime = wall, sequence: UInt64 = 1
+        mediaType: String = "video/webm", postedAt: WallTime = wall, expires: WallTime? = nil, sequence: UInt64 = 1
     ) -> Manifest {
         var generator = SeededGenerator(seed: seed)
         let geometry = PieceGeometry(length: length)
@@ -25,7 +25,7 @@ enum Sample {
         let posting = Posting(
             file: key.map { PrivateLink(content: content, key: $0).file } ?? content, publisher: publisher,
             length: length, name: "ein Film – 映画.webm", mediaType: mediaType, sha256: Bytes32(seed, 2, 3, 4),
-            audience: audience, keyHash: key?.sha256, replicas: replicas, postedAt: postedAt, expires: nil,
+            audience: audience, keyHash: key?.sha256, replicas: replicas, postedAt: postedAt, expires: expires,
             sequence: sequence)
         guard let posting else { preconditionFailure("a sample is within the limits") }
         return Manifest(posting: posting, pieces: pieces)

@@ -48,9 +48,12 @@ struct PlacementQueue: Sendable {
 // A file's first tracker has one queue, and the others have another. Both queues have about the same order, so the
 // others watch the files that the first one works on, and do not take over those that only wait.
 extension FileCatalogue {
-    /// Whether to attend now to a tracked file that lacks copies. Files that have readers never wait.
+    /// Whether to attend now to a tracked file that lacks copies. Files that have readers never wait, nor do segments, which
+    /// get copies only while their stream has viewers.
     mutating func takeTurn(for entry: FileEntry, isFirst: Bool, _ placement: inout PlacementState) -> Bool {
-        guard placement.demand.isEmpty, let publisher = entry.postings.first?.value.publisher else { return true }
+        guard placement.demand.isEmpty, let posting = entry.postings.first?.value, !posting.isSegment else {
+            return true
+        }
         if hasManyFiles, !hasCandidate(for: entry) {
             // Many files would need as many timers. Members that join or get more room cause a check anyway.
             placement.shortSince = placement.shortSince ?? now
@@ -63,7 +66,7 @@ extension FileCatalogue {
         {
             return true
         }
-        if !placement.isQueued { placements[queue].wait(entry.file, by: publisher) }
+        if !placement.isQueued { placements[queue].wait(entry.file, by: posting.publisher) }
         (placement.isQueued, placement.shortSince) = (true, nil)
         timers.addOnce(.overdueTurns, at: now + PlacementQueue.longestTurn / 4)
         return false
