@@ -2,26 +2,6 @@ internal import Primitives
 
 // The readers of a copy that is still filling. See Sources/Decisions/0081-Filling-copies.md.
 extension SwarmDownload {
-    struct WaitingReaders: Sendable {
-        /// The missing pieces that they wait for, the earliest request first.
-        private(set) var pieces: [Int] = []
-        private var until: Instant?
-
-        /// Beyond this many pieces, the earliest request is forgotten.
-        private static let limit = 64
-        /// A player asks again within this time.
-        private static let memory = Duration.seconds(10)
-
-        func areHere(at now: Instant) -> Bool { until.map { now < $0 } ?? false }
-
-        mutating func wait(for piece: Int, at now: Instant) {
-            until = now + Self.memory
-            if !pieces.contains(piece) { pieces = pieces.suffix(Self.limit - 1) + [piece] }
-        }
-
-        mutating func release(from have: Bitfield) { pieces.removeAll { have[$0] } }
-    }
-
     /// The fetches from a whole holder with which a copy begins, and to which readers limit it.
     private static let fewestFetches = 2
 

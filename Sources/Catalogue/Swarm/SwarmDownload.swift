@@ -59,7 +59,7 @@ public struct SwarmDownload: Sendable {
     private(set) var firstOpenRun = 0
     private var lastStored: Instant
     private var longestWait = Duration.zero
-    var readers = WaitingReaders()
+    var readers = WaitingReaders<Int>()
 
     init(
         own: NodeID, group: [NodeID], geometry: PieceGeometry, have: Bitfield, at now: Instant
@@ -209,7 +209,7 @@ public struct SwarmDownload: Sendable {
     mutating func stored(_ pieces: Range<Int>, by fetch: PieceFetchID, at now: Instant) {
         guard let flight = pieceFetches.first(where: { $0.id == fetch }) else { return }
         have.insert(pieces.clamped(to: flight.pieces))
-        readers.release(from: have)
+        readers.release { [have] in have[$0] }
         if now - lastStored >= Constants.patience { hurryPolls(at: now) }
         longestWait = max(longestWait, now - lastStored)
         lastStored = now

@@ -11,6 +11,11 @@ public struct SupportedFills: Sendable {
         public var bytes: Range<Int64> { posting.geometry.bytes(of: pieces) }
     }
 
+    private struct Piece: Equatable, Sendable {
+        let file: FileID
+        let index: Int
+    }
+
     private struct Fill: Sendable {
         let posting: Posting
         var have: Bitfield
@@ -22,15 +27,10 @@ public struct SupportedFills: Sendable {
     private static let partSize = (usual: ByteCount.mebibytes(4), forReaders: ByteCount.mebibytes(1))
     /// A part that fails again after this pause is given up.
     private static let lastPause = Duration.seconds(16)
-    /// Beyond this many awaited pieces, the earliest request is forgotten.
-    private static let awaitedLimit = 64
-    /// A player asks again within this time.
-    private static let readerMemory = Duration.seconds(10)
 
     /// The one that was read last comes first.
     private var fills: [Fill] = []
-    private var awaited: [(file: FileID, piece: Int)] = []
-    private var readersUntil: Instant?
+    private var readers = WaitingReaders<Piece>()
 
     public init() {}
 
@@ -47,23 +47,22 @@ public struct SupportedFills: Sendable {
     public mutating func readerWaits(at offset: Int64, in posting: Posting, _ now: Instant) {
         let index = index(of: posting)
         fills.insert(fills.remove(at: index), at: 0)
-        readersUntil = now + Self.readerMemory
-        guard let piece = posting.geometry.pieces(covering: offset..<offset + 1).first, !fills[0].have[piece],
-            !awaited.contains(where: { $0 == (posting.file, piece) })
-        else { return }
-        awaited = awaited.suffix(Self.awaitedLimit - 1) + [(posting.file, piece)]
+        guard let piece = posting.geometry.pieces(covering: offset..<offset + 1).first, !fills[0].have[piece] else {
+            return
+        }
+        readers.wait(for: Piece(file: posting.file, index: piece), at: now)
     }
 
     /// - Parameter wanted: the file to begin if none is under way.
     public mutating func next(else wanted: Posting?, at now: Instant) -> Part? {
-        let read = fills.first { $0.posting.file == awaited.first?.file }
+        let read = fills.first { $0.posting.file == readers.pieces.first?.file }
         guard let posting = (read ?? fills.first)?.posting ?? wanted else { return nil }
         let index = index(of: posting)
         let have = fills[index].have
         // The publisher begins with an audit, which is a reader too.
-        let isRead = readersUntil.map { now < $0 } == true || have.isEmpty
+        let isRead = readers.areHere(at: now) || have.isEmpty
         let size = isRead && Self.servesEarly(posting) ? Self.partSize.forReaders : Self.partSize.usual
-        let first = awaited.first?.piece ?? have.firstMissing(in: 0..<have.count) ?? have.count
+        let first = readers.pieces.first?.index ?? have.firstMissing(in: 0..<have.count) ?? have.count
         let end = min(have.count, first + Int(max(1, size.bytes / posting.pieceSize.bytes)))
         return Part(posting: posting, pieces: first..<(have.firstPresent(in: first..<end) ?? end))
     }
@@ -73,7 +72,7 @@ public struct SupportedFills: Sendable {
         guard let index = fills.firstIndex(where: { $0.posting == part.posting }) else { return false }
         fills[index].have.insert(part.pieces)
         fills[index].backoff.reset()
-        awaited.removeAll { $0.file == part.posting.file && part.pieces.contains($0.piece) }
+        readers.release { $0.file == part.posting.file && part.pieces.contains($0.index) }
         return fills[index].have.isFull
     }
 
@@ -88,7 +87,7 @@ public struct SupportedFills: Sendable {
     /// Call this when a copy is finished, given up, or no longer wanted.
     public mutating func end(_ file: FileID) {
         fills.removeAll { $0.posting.file == file }
-        awaited.removeAll { $0.file == file }
+        readers.release { $0.file == file }
     }
 
     /// Begins the copy, if need be.

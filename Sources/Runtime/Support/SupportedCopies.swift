@@ -1,5 +1,6 @@
 import Catalogue
 import Dispatch
+import OrderedCollections
 import Overlay
 import Primitives
 import Routing
@@ -23,8 +24,8 @@ final class SupportedCopies: Sendable {
         var requests: [FileID: ReadCount] = [:]
         /// Until then, a copy does not yield to another publisher.
         var kept: [FileID: Instant] = [:]
-        /// The publishers of files that were dropped. Readers who still come for these are sent back.
-        var dropped: [FileID: NodeID] = [:]
+        /// The publishers of the files that were dropped last. Readers who still come for these are sent back.
+        var dropped: OrderedDictionary<FileID, NodeID> = [:]
         var fills = SupportedFills()
         /// The wanted files that have space on the disk. Without their manifest, nothing can be verified for readers yet.
         var prepared: [FileID: Manifest?] = [:]
@@ -34,7 +35,7 @@ final class SupportedCopies: Sendable {
         }
 
         mutating func forget(_ posting: Posting) {
-            if dropped.count > SupportOrder.fileLimit { dropped = [:] }
+            if dropped.count >= 2 * SupportOrder.fileLimit { dropped.removeFirst(SupportOrder.fileLimit) }
             shelves[posting.publisher]?.wanted.removeAll { $0 == posting }
             (postings[posting.file], dropped[posting.file]) = (nil, posting.publisher)
             (requests[posting.file], kept[posting.file]) = (nil, nil)
