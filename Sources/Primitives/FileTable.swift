@@ -97,12 +97,18 @@ public struct FileTable<Value: Sendable>: Sendable {
         bounds.insert(rows.files[half], at: page)
     }
 
+    /// Joins pages that have few rows, since each keeps the memory for the most that it has had.
     @inlinable mutating func remove(_ row: Int, from page: Int) {
         pages[page].files.remove(at: row)
         pages[page].values.remove(at: row)
         rowCount -= 1
-        guard pages[page].files.isEmpty, !bounds.isEmpty else { return }
-        pages.remove(at: page)
-        bounds.remove(at: max(0, page - 1))
+        guard !bounds.isEmpty else { return }
+        let first = min(page, bounds.count - 1)
+        let count = pages[first].files.count + pages[first + 1].files.count
+        guard pages[page].files.isEmpty || count <= Self.rowsPerPage / 2 else { return }
+        let next = pages.remove(at: first + 1)
+        pages[first].files += next.files
+        pages[first].values += next.values
+        bounds.remove(at: first)
     }
 }

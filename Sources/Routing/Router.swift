@@ -14,7 +14,7 @@ public struct Router: Sendable {
     /// The traits of the files that have changed lately.
     private var traits: Set<RoutingFile.SharedTraits> = []
     private static let traitsLimit = 4_096
-    private var absences: [FileID: GoneReason] = [:]
+    private var absences = FileTable<GoneReason>()
     private(set) var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
     private(set) var wayBackOffers = WayBackOffers()

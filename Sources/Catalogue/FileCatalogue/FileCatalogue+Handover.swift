@@ -78,7 +78,7 @@ extension FileCatalogue {
     /// Members that keep failing are not waited for.
     private var isSendingWithdrawals: Bool {
         withdrawals.count > 0
-            && (!withdrawals.unsaved.isEmpty
+            && (withdrawals.unsaved.count > 0
                 || outboxes.values.contains { $0.isSending(within: Constants.confirmationTries) })
     }
 

@@ -65,6 +65,8 @@ struct TimerQueue: Sendable {
     }
 
     private var heap = Heap<Entry>()
+    /// The most entries that the heap has had. It keeps the memory for them.
+    private var most = 0
     private var lastSequence: UInt64 = 0
     /// Timers that were set by `addOnce` and have not fired yet.
     private var single: Set<Timer> = []
@@ -72,6 +74,7 @@ struct TimerQueue: Sendable {
     mutating func add(_ timer: Timer, at moment: Instant) {
         lastSequence += 1
         heap.insert(Entry(at: moment, sequence: lastSequence, timer: timer))
+        most = max(most, heap.count)
     }
 
     /// Sets the timer. Does nothing if an earlier call of this function set the same timer and that timer has not fired
@@ -86,6 +89,7 @@ struct TimerQueue: Sendable {
         guard let first = heap.min, first.at <= now else { return nil }
         let timer = heap.removeMin().timer
         if !single.isEmpty { single.remove(timer) }
+        if most > 1000, heap.count < most / 4 { (heap, most) = (Heap(heap.unordered.map(\.self)), heap.count) }
         return timer
     }
 }

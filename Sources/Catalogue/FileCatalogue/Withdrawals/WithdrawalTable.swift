@@ -50,7 +50,7 @@ struct WithdrawalTable: Sendable {
     var audiencesToSign: [FileID: PermittedHolders] = [:]
     /// This node's withdrawals that might not be on disk yet, by file. The next announcement of the file is signed only
     /// once the withdrawal is on disk. The value is the version of that announcement.
-    var unsaved: [FileID: UInt64] = [:]
+    var unsaved = FileTable<UInt64>()
 
     init(own: NodeID, limits: FileCatalogue.Limits) {
         self.own = own
@@ -175,6 +175,20 @@ struct WithdrawalTable: Sendable {
     mutating func release(_ files: [FileID]) {
         for file in files { lingering[file] = nil }
         lingeringAfterRelease = lingering.count
+        if files.count > count { gather() }
+    }
+
+    /// Copies the withdrawals to adjacent memory. The few that stay of many are spread over all the pages that the others had, and
+    /// the system takes back only empty pages.
+    private mutating func gather() {
+        var gathered = FileTable<Tombstone>()
+        tombstones.visit { file, tombstone in
+            let kept = tombstone.kept.map {
+                RememberedWithdrawal($0.statement, isEffective: $0.isEffective, audiences: $0.audiences.map(\.self))
+            }
+            gathered[file] = Tombstone(kept: kept, told: tombstone.told.map(\.self))
+        }
+        tombstones = gathered
     }
 
     // MARK: Making room
