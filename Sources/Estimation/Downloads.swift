@@ -6,6 +6,8 @@ struct Downloads {
     struct Download {
         /// With the host before it, if that is known.
         let path: String
+        /// The digest of the reader's address; nil for a whole file.
+        let joinedBy: UInt64?
         var second: Int64
         var visitor: SiteTraffic.Visitor
         var bytes = 0.0
@@ -18,6 +20,8 @@ struct Downloads {
 
     /// Of files, and of downloads in the sample.
     private static let limit = 60_000
+    /// About the most that stand in front of one site.
+    private static let proxies = 3
     /// Longer paths lose their end.
     private static let pathLimit = 300
 
@@ -34,7 +38,10 @@ struct Downloads {
         let time = UInt64(isRange ? entry.second / LogTime.day : entry.second)
         let key = SeededGenerator.mix(SeededGenerator.mix(entry.client.digest &+ time) ^ ArraySlice(name.utf8).digest)
         guard key.leadingZeroBitCount >= level else { return }
-        var download = sample[key] ?? Download(path: name, second: entry.second, visitor: visitor)
+        var download =
+            sample[key]
+            ?? Download(
+                path: name, joinedBy: isRange ? entry.client.digest : nil, second: entry.second, visitor: visitor)
         (download.second, download.visitor) = (min(download.second, entry.second), min(download.visitor, visitor))
         (download.bytes, download.count) = (download.bytes + Double(entry.bytes), isRange ? 1 : download.count + 1)
         sample[key] = download
@@ -49,6 +56,13 @@ struct Downloads {
     /// For how many downloads each one in the sample stands.
     var weight: Double { Double(sign: .plus, exponent: level, significand: 1) }
     var hasAllFiles: Bool { files != nil }
+
+    /// Ranges are joined into downloads by their addresses. If a few addresses ask for most, these are proxies.
+    var tellsReadersApart: Bool {
+        let joined = Dictionary(sample.values.map { ($0.joinedBy, $0.bytes) }, uniquingKeysWith: +)
+        let heaviest = joined.filter { $0.key != nil }.values.sorted().suffix(Self.proxies)
+        return heaviest.reduce(0, +) <= joined.values.reduce(0, +) / 2
+    }
 
     var bytesByPath: [String: Double] {
         files ?? sampled.reduce(into: [:]) { $0[$1.path, default: 0] += $1.bytes * weight }

@@ -6,13 +6,29 @@ import Primitives
 extension Estimate {
     public var headline: String {
         switch verdict {
-        case .helps: "Potluck could carry \(part(total.carriedBytes)) of what this site sends."
+        case .helps: "Potluck could carry \(part(total.carriedBytes)) of what this site sends.\(gain)"
+        case .privateFiles: "Potluck cannot help: this site's large files need a password or a signed link."
         case .fewLargeFiles: "This site does not need Potluck: little of what it sends is large static files."
         case .littleTraffic: "This site does not need Potluck: its large files take less than 1 GB a month."
         case .ampleAllowance: "This site does not need Potluck: even twice its traffic would fit its allowance."
         case .noAllowanceLeft: "Potluck cannot help: pages and small files leave too little of this allowance."
+        case .unreadableLog:
+            "This log does not tell whether Potluck helps: most lines are not in the format “combined”."
+        case .logWithoutBytes: "This log does not tell whether Potluck helps: it lacks the bytes that were sent."
+        case .logWithoutFiles:
+            "This log does not tell whether Potluck helps: it has no static files. Remove “access_log off” for them, or add their log."
         }
     }
+
+    /// The first row of the comparison that has friends.
+    private var gain: String {
+        networks.first { $0.friends > 0 && $0.saving > 0 }.map {
+            " \($0.name.prefix(1).uppercased() + $0.name.dropFirst()), you would save \($0.savingText)."
+        } ?? ""
+    }
+
+    static let lackOfAddresses =
+        "There is no simulation, since most downloads come from one to three addresses. If these are proxies, log their readers' addresses."
 
     public var facts: [(name: String, value: String)] {
         func amount(_ part: (Amounts) -> Int64?) -> String? {
@@ -33,6 +49,7 @@ extension Estimate {
             ("Not readable", unread),
             ("In a month", "\(ByteCount(month.bytes))\(remark)"),
             ("Large files", amount(\.carriedBytes)),
+            ("Private files", privateBytes > 0 ? "\(part(privateBytes)); these stay with the site" : nil),
             (
                 "Several sites",
                 sites.count > 1 && !commands.isEmpty
@@ -60,9 +77,7 @@ extension Estimate {
                 let served = [network.served, network.servedWithIdleFriends].map {
                     "\(NumberFormat.count($0)) of \(NumberFormat.count(network.readers))"
                 }
-                let name =
-                    network.friends == 0 ? "alone" : "with " + NumberFormat.count(network.friends, "friend", "friends")
-                return [name] + served + ["\(Int((network.saving * 100).rounded())) %"]
+                return [network.name] + served + [network.savingText]
             })
     }
 
@@ -112,14 +127,16 @@ extension Estimate {
 
     /// The commands as a user types them, after a heading. Empty if there are none.
     public var setup: [String] {
+        if isOfBucket, verdict == .helps {
+            return ["To set it up, add the bucket as a source. buckets.md in the manual has the steps."]
+        }
         let heading =
             "To set it up, add a DNS name for the node. blog.md in the manual says where the printed lines go:"
         return commands.isEmpty ? [] : [heading] + commands.map { "  sudo " + $0 }
     }
 
     /// A page without scripts or external resources.
-    /// - Parameter plots: the result of `simulate`.
-    public func html(with plots: String) -> String {
+    public var html: String {
         Markup.report(titled: "Estimate") { page in
             page.element("header") { page in
                 page.element("h1", words: headline.replacing(" %", with: "\u{A0}%"))
@@ -129,7 +146,8 @@ extension Estimate {
                 page.element("div", "class=\"plots\"") { page in
                     comparison.writeFigure(
                         "A month, alone and with friends", assumptions.joined(separator: " "), to: &page)
-                    page.add(plots)
+                    if networks.isEmpty { for remark in assumptions { page.element("p", words: remark) } }
+                    readerPlot?.write(to: &page)
                     dayPlot.write(to: &page)
                     heaviest(10).writeFigure(
                         "What Potluck could carry", "Large static files, and their folders.", to: &page)
@@ -142,6 +160,28 @@ extension Estimate {
         }
     }
 
+    private var readerPlot: PlotFigure? {
+        guard let readers = networks.first?.readers else { return nil }
+        let ticks = networks.enumerated().map { PlotAxis.Tick(value: Double($0) + 0.5, label: $1.name) }
+        var plot = Plot(
+            x: PlotAxis(range: 0...Double(networks.count), ticks: ticks),
+            y: .numbers(upTo: Double(max(1, readers))) { NumberFormat.count(Int($0)) })
+        let table = comparison
+        for (index, network) in networks.enumerated() {
+            for (side, served) in [network.served, network.servedWithIdleFriends].enumerated() {
+                let left = Double(index) + 0.1 + 0.4 * Double(side)
+                plot.bar(
+                    left...left + 0.4, from: 0, to: Double(served), side == 0 ? "orange" : "blue",
+                    title: "\(table.heads[side + 1]): \(table.rows[index][side + 1])")
+            }
+        }
+        return PlotFigure(
+            title: "Readers who are served",
+            take: "The left bars are for friends like you, and the right ones for idle friends.",
+            plot: plot, label: "Readers served, alone and with friends", unit: "in a month", heads: table.heads,
+            rows: table.rows)
+    }
+
     private var dayPlot: PlotFigure {
         let ticks = [(0, days.first), (days.count, days.last)].map {
             PlotAxis.Tick(value: Double($0), label: $1?.name ?? "")
@@ -149,14 +189,23 @@ extension Estimate {
         var plot = Plot(
             x: PlotAxis(range: 0...Double(days.count), ticks: ticks),
             y: .numbers(upTo: Double(max(1, busiestDay.bytes))) { NumberFormat.size(ByteCount(clamping: $0)) })
-        let rows = days.map { [$0.name, "\(ByteCount($0.bytes))"] }
-        for (index, day) in days.enumerated() {
-            plot.bar(
-                Double(index)...Double(index + 1), from: 0, to: Double(day.bytes), "blue",
-                title: rows[index].joined(separator: ": "))
+        let rows = zip(days, carriedDays).map { [$0.name, "\(ByteCount($0.bytes))", "\(ByteCount($1.bytes))"] }
+        for (index, row) in rows.enumerated() {
+            let (stretch, carried) = (Double(index)...Double(index + 1), Double(carriedDays[index].bytes))
+            let title = "\(row[0]): \(row[2]) of \(row[1])"
+            plot.bar(stretch, from: 0, to: carried, "blue", title: title)
+            plot.bar(stretch, from: carried, to: Double(days[index].bytes), "orange", title: title)
         }
         return PlotFigure(
-            title: "What the site has sent", take: "Each bar is a day that has lines in the log.", plot: plot,
-            label: "Bytes on each day", unit: "a day", heads: ["day", "sent"], rows: rows)
+            title: "What the site has sent",
+            take:
+                "Each bar is a day that has lines in the log. Its lower part is what Potluck could carry: \(part(total.carriedBytes)) in all.",
+            plot: plot,
+            label: "Bytes on each day", unit: "a day", heads: ["day", "sent", "large files"], rows: rows)
     }
+}
+
+extension Estimate.Network {
+    fileprivate var name: String { friends == 0 ? "alone" : "with " + NumberFormat.count(friends, "friend", "friends") }
+    fileprivate var savingText: String { "\(Int((saving * 100).rounded())) %" }
 }

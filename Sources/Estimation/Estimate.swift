@@ -1,5 +1,4 @@
 import Allowance
-import Drawing
 public import Primitives
 import Simulation
 
@@ -29,7 +28,11 @@ public struct Estimate: Encodable {
         public let saving: Double
     }
 
-    public enum Verdict: String, Encodable { case helps, fewLargeFiles, littleTraffic, ampleAllowance, noAllowanceLeft }
+    public enum Verdict: String, Encodable {
+        case helps, fewLargeFiles, privateFiles, littleTraffic, ampleAllowance, noAllowanceLeft
+        /// The log does not show whether Potluck helps.
+        case unreadableLog, logWithoutBytes, logWithoutFiles
+    }
 
     /// With less, a node may run out of gossip.
     private static let leastShare = ByteCount.megabytes(30)
@@ -39,10 +42,15 @@ public struct Estimate: Encodable {
     public let firstUnreadable: String?
     public let coveredDays: Double
     public let total: Amounts
+    /// Of large files that were sent with a user's name or a signed link. They do not count as carried.
+    public let privateBytes: Int64
+    public let isOfBucket: Bool
     /// For 30 days like the covered ones.
     public let month: Amounts
     public let busiestMonth: Amounts
     public let days: [Item]
+    /// The same days, with only the large static files.
+    public let carriedDays: [Item]
     public let busiestDay: Item
     /// Of the large static files, with their bytes in the whole log.
     public let files: [Item]
@@ -72,12 +80,16 @@ public struct Estimate: Encodable {
                 bytes: sum(\.bytes), carriedBytes: sum(\.carried), robotBytes: traffic.hasAgents ? sum(\.robots) : nil)
         }
         days = all.map { Item(LogTime.text(ofDay: $0.key), $0.value.bytes) }
+        carriedDays = all.map { Item(LogTime.text(ofDay: $0.key), $0.value.carried) }
         guard let busiest = days.max(by: { $0.bytes < $1.bytes }) else { return nil }
         (requests, unreadableLines, firstUnreadable) = (
             traffic.requests, traffic.unreadableLines, traffic.firstUnreadable
         )
         (busiestDay, coveredDays) = (busiest, Double(time.seconds) / Double(LogTime.day))
         total = amounts(all.map(\.value), times: 1)
+        (privateBytes, isOfBucket) = (
+            ByteCount(clamping: all.map(\.value.closed).reduce(0, +)).bytes, traffic.isOfBucket
+        )
         month = amounts(all.map(\.value), times: 30 / coveredDays)
         let peak = coveredDays > 30 ? amounts(Self.busiestMonth(of: traffic, time), times: 1) : month
         busiestMonth = peak
@@ -92,30 +104,38 @@ public struct Estimate: Encodable {
         let carried = all.map(\.value.carried) + repeatElement(0, count: max(0, Int(coveredDays) - all.count))
         let ordinary = min(month.carriedBytes, ByteCount(clamping: carried.sorted()[carried.count / 2] * 30).bytes)
         (allowanceBytes, shareBytes, spareBytes) = (allowance?.bytes, share, share.map { max(0, $0 - ordinary) })
-        verdict =
+        let found: Verdict =
             if let allowance, peak.bytes < allowance.bytes / 2 {
                 .ampleAllowance
             } else if peak.carriedBytes <= peak.bytes / 5 {
-                .fewLargeFiles
+                privateBytes > total.bytes / 5 ? .privateFiles : .fewLargeFiles
             } else if let share {
                 share < Self.leastShare.bytes ? .noAllowanceLeft : .helps
             } else {
                 peak.carriedBytes < ByteCount.gigabytes(1).bytes ? .littleTraffic : .helps
             }
-        if verdict == .helps { commands = commands(for: paths, server: server) }
+        verdict = found == .helps ? found : Self.gap(in: traffic) ?? found
+        if verdict == .helps, !isOfBucket { commands = commands(for: paths, server: server) }
+    }
+
+    /// Why the site may send much more than its log says.
+    private static func gap(in traffic: SiteTraffic) -> Verdict? {
+        if traffic.unreadableLines > traffic.requests { return .unreadableLog }
+        if traffic.answers.empty > traffic.answers.all / 2 { return .logWithoutBytes }
+        return traffic.answers.ofFiles <= traffic.answers.all / 100 ? .logWithoutFiles : nil
     }
 
     /// Replays the busiest month alone, and with each number of friends. Does nothing without an allowance.
     /// - Parameter watch: called with the part of the work that is done.
-    /// - Returns: the plots of the runs, as HTML.
-    public mutating func simulate(_ traffic: SiteTraffic, friends counts: [Int], watch: (Double) -> Void) -> String {
+    public mutating func simulate(_ traffic: SiteTraffic, friends counts: [Int], watch: (Double) -> Void) {
         guard let share = shareBytes.map({ ByteCount($0) }), let spare = spareBytes.map({ ByteCount($0) }),
             share >= Self.leastShare, busiestMonth.carriedBytes > 0
-        else { return "" }
+        else { return }
+        guard traffic.downloads.tellsReadersApart else { return assumptions = [Self.lackOfAddresses] }
         let time = CoveredTime(traffic.days)
         let first = Self.busiestMonth(of: traffic, time).first.map { time.seconds(before: $0.seconds.lowerBound) }
         let replay = Replay(traffic.downloads, in: time, from: first ?? 0)
-        var (done, plots) = (0, Markup())
+        var done = 0
         let work = Double(counts.reduce(1) { $0 + 2 * ($1 + 1) })
         func run(_ count: Int, with each: ByteCount) -> Replay.Outcome? {
             defer { done += count + 1 }
@@ -124,7 +144,7 @@ public struct Estimate: Encodable {
                 watch((Double(done) + $0 * Double(count + 1)) / work)
             }
         }
-        guard let alone = run(0, with: share) else { return "" }
+        guard let alone = run(0, with: share) else { return }
         for count in [0] + counts {
             let (alike, idle) =
                 count == 0 ? (alone, alone) : (run(count, with: spare) ?? alone, run(count, with: share) ?? alone)
@@ -133,14 +153,8 @@ public struct Estimate: Encodable {
                     friends: count, readers: Int(alone.readers.rounded()), served: Int(alike.served.rounded()),
                     servedWithIdleFriends: Int(idle.served.rounded()),
                     saving: count == 0 ? 0 : (1000 * idle.saved / Double(busiestMonth.bytes)).rounded() / 1000))
-            let who = count == 0 ? "Alone" : "With " + NumberFormat.count(count, "idle friend", "idle friends")
-            for (var plot, subject) in zip(idle.plots, ["simulated downloads", "the shares"]) {
-                plot.title = "\(who): \(subject)"
-                plot.write(to: &plots)
-            }
         }
         assumptions = assumptions(share: share, spare: spare)
-        return plots.text
     }
 
     private static func busiestMonth(of traffic: SiteTraffic, _ time: CoveredTime) -> ArraySlice<SiteTraffic.Day> {

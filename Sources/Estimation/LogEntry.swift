@@ -16,7 +16,12 @@ struct LogEntry {
     var bytes: Int64 = -1
     /// Nil if the format has none, or the line ends before it does.
     var agent: Text?
+    /// Whether the reader has given a name, as with a password.
+    var hasUser = false
     var isOfCaddy = false
+    var isOfBucket = false
+
+    var path: Text { target.prefix { $0 != UInt8(ascii: "?") } }
 
     init?(_ line: Text) {
         if line.first == UInt8(ascii: "{") || !readCommon(line) { readCaddy(line) }
@@ -25,18 +30,24 @@ struct LogEntry {
     }
 
     /// `[host] client identity user [time] "request" status bytes ["referrer" "agent"]`, with anything before and after it.
+    /// A bucket writes `owner bucket [time] client user ID operation key "request" status error bytes`, and more before the referrer.
     private mutating func readCommon(_ line: Text) -> Bool {
         var (rest, before) = (line, Text())
         while second < 0 {
             guard let skipped = rest.take(until: "[") else { return false }
             (before, second) = (line[..<skipped.endIndex], LogTime.second(in: rest) ?? -1)
         }
-        let names = before.split(separator: UInt8(ascii: " ")).dropLast(2)
-        client = names.last ?? []
+        let (names, further) = (
+            before.words, rest.take(until: "]").map { _ in rest.prefix { $0 != UInt8(ascii: "\"") }.words } ?? []
+        )
+        isOfBucket = further.count == 5 && further[3].starts(with: "REST.".utf8)
+        client = isOfBucket ? further[0] : names.dropLast(2).last ?? []
+        hasUser = (isOfBucket ? further[1] : names.last).map { !$0.equals("-") && !$0.equals("\"\"") } ?? false
         // Otherwise the user's name has a space, and the field before is the reader.
-        if client.count > 1, client.contains(where: \.isDigit) { host = names.dropLast().last ?? [] }
+        if client.count > 1, client.contains(where: \.isDigit) { host = names.dropLast(3).last ?? [] }
         guard var request = rest.takeQuoted(), rest.skip(" "), let status = rest.takeNumber(), rest.skip(" "),
-            let bytes = rest.skip("-") ? 0 : rest.takeNumber(), rest.isEmpty || rest.skip(" ")
+            !isOfBucket || rest.take(until: " ") != nil, let bytes = rest.skip("-") ? 0 : rest.takeNumber(),
+            rest.isEmpty || rest.skip(" ")
         else { return false }
         (self.status, self.bytes, method) = (status, bytes, request.take(until: " ") ?? [])
         target = request[..<(request.lastIndex(of: UInt8(ascii: " ")) ?? request.endIndex)]
@@ -61,6 +72,7 @@ struct LogEntry {
             case 4 where key.equals("size"): bytes = rest.takeNumber() ?? -1
             case 6 where key.equals("method"): method = rest.takeQuoted() ?? []
             case 6 where key.equals("status"): status = rest.takeNumber() ?? -1
+            case 7 where key.equals("user_id"): hasUser = rest.takeQuoted()?.isEmpty == false
             case 9 where key.equals("remote_ip") || key.equals("client_ip"): client = rest.takeQuoted() ?? []
             case 10 where key.equals("User-Agent"): agent = rest.takeQuoted()
             default: break
@@ -75,6 +87,13 @@ extension UInt8 {
 
 extension ArraySlice<UInt8> {
     func equals(_ text: StaticString) -> Bool { text.withUTF8Buffer { elementsEqual($0) } }
+
+    var words: [Self] { split(separator: UInt8(ascii: " ")) }
+
+    /// The digest of a name's ending in lower case; nil if it has none.
+    var ending: UInt64? { lastIndex(of: UInt8(ascii: ".")).map { self[($0 + 1)...].lowercased.digest } }
+
+    var lowercased: Self { map { $0 | 0x20 }[...] }
 
     /// FNV-1a. It is the same in every run, unlike `hashValue`.
     var digest: UInt64 { reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 } }

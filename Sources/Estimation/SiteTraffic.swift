@@ -10,6 +10,8 @@ public struct SiteTraffic {
         var seconds: ClosedRange<Int64>
         var bytes = 0.0
         var carried = 0.0
+        /// Of large files that only some readers may have.
+        var closed = 0.0
         var robots = 0.0
     }
 
@@ -17,16 +19,27 @@ public struct SiteTraffic {
     private static let agentLimit = 100_000
     /// A shorter response without an ending is taken for a page.
     private static let leastWithoutEnding: Int64 = 5_000_000
-    private static let siteEndings = Set(OldLink.siteEndings.map { ArraySlice($0.utf8).digest })
+    private static let siteEndings = digests(OldLink.siteEndings)
     /// With a query, these usually come from a program.
-    private static let exportEndings = ["json", "csv", "xlsx", "ics"].map { ArraySlice($0.utf8).digest }
+    private static let exportEndings = digests(["json", "csv", "xlsx", "ics"])
+    /// Every site has some of these.
+    private static let assetEndings = digests(["css", "js", "png", "jpg", "jpeg", "gif", "webp", "avif", "svg"])
+    /// The parameters with which a link grants access.
+    private static let grants = digests([
+        "signature", "sig", "x-amz-signature", "x-goog-signature", "token", "md5", "expires", "auth",
+    ])
+
+    private static func digests(_ words: [String]) -> Set<UInt64> { Set(words.map { ArraySlice($0.utf8).digest }) }
 
     public private(set) var requests = 0
     public private(set) var unreadableLines = 0
     /// Only its place, since the line may have a reader's address.
     public private(set) var firstUnreadable: String?
     public private(set) var isOfCaddy = false
+    private(set) var isOfBucket = false
     private(set) var hasAgents = false
+    /// The requests that were answered with a page or a file; those without bytes among them, and those for static files.
+    private(set) var answers = (all: 0, empty: 0, ofFiles: 0)
     private(set) var days: [Int64: Day] = [:]
     private(set) var downloads = Downloads()
     private let classify: (String) -> Visitor
@@ -47,11 +60,26 @@ public struct SiteTraffic {
         day.seconds = min(day.seconds.lowerBound, second)...max(day.seconds.upperBound, second)
         day.bytes += bytes
         if visitor != .person { day.robots += bytes }
-        if let path = Self.carriedPath(of: entry) {
+        let large = Self.carriedPath(of: entry)
+        if large != nil, Self.isClosed(entry) {
+            day.closed += bytes
+        } else if let large {
             day.carried += bytes
-            downloads.add(entry, at: path, by: visitor)
+            downloads.add(entry, at: large, by: visitor)
         }
         days[second / LogTime.day] = day
+        isOfBucket = isOfBucket || entry.isOfBucket
+        guard entry.status == 200 || entry.status == 206, entry.method.equals("GET") else { return }
+        answers.all += 1
+        if entry.bytes == 0 { answers.empty += 1 }
+        if large != nil || entry.path.ending.map(Self.assetEndings.contains) == true { answers.ofFiles += 1 }
+    }
+
+    private static func isClosed(_ entry: LogEntry) -> Bool {
+        entry.hasUser
+            || entry.target[entry.path.endIndex...].dropFirst().split(separator: UInt8(ascii: "&")).contains {
+                grants.contains($0.prefix { $0 != UInt8(ascii: "=") }.lowercased.digest)
+            }
     }
 
     private mutating func visitor(_ agent: LogEntry.Text) -> Visitor {
@@ -63,23 +91,22 @@ public struct SiteTraffic {
         return found
     }
 
-    /// Nil unless the lines for old links would hand the request over. A log does not have the length of a range's file, but
+    /// Nil unless the lines for old links would hand the request over if its file is public. A log does not have the length of a range's file, but
     /// hardly anybody asks for ranges of small ones.
     private static func carriedPath(of entry: LogEntry) -> LogEntry.Text? {
         guard entry.status == 200 ? entry.bytes >= OldLink.leastLength.bytes : entry.status == 206 && entry.bytes > 0,
             entry.method.equals("GET"), entry.target.first == UInt8(ascii: "/")
         else { return nil }
-        let path = entry.target.prefix { $0 != UInt8(ascii: "?") }
+        let path = entry.path
         let names = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard let name = names.last, !name.isEmpty,
             !names.contains(where: {
                 $0.first == UInt8(ascii: ".") || $0.equals("cgi-bin") || $0.suffix(4).equals(".php")
             })
         else { return nil }
-        guard let dot = name.lastIndex(of: UInt8(ascii: ".")) else {
+        guard let ending = name.ending else {
             return path.count == entry.target.count && entry.bytes >= leastWithoutEnding ? path : nil
         }
-        let ending = name[(dot + 1)...].map { $0 | 0x20 }[...].digest
         return siteEndings.contains(ending) || path.count < entry.target.count && exportEndings.contains(ending)
             ? nil : path
     }

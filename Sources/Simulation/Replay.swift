@@ -1,5 +1,4 @@
 internal import Allowance
-public import Drawing
 public import Primitives
 
 /// A month of recorded downloads from one publisher's source. All its nodes are equally near and fast, so that only allowances matter.
@@ -28,7 +27,6 @@ public struct Replay {
         public internal(set) var served = 0.0
         /// The bytes that friends have sent to readers, less the publisher's for copies, redirects and gossip.
         public internal(set) var saved = 0.0
-        public internal(set) var plots: [PlotFigure] = []
     }
 
     /// Idle time would take most of the work, so the month passes this many times as fast.
@@ -88,11 +86,6 @@ public struct Replay {
         let period = VirtualNetworkSettings.period(of: topology.nodes[0].period, at: VirtualNetwork.epoch)
         let sent = network.nodes.map { $0.sentBytes.sent(in: period) }
         outcome.saved = Double(sent.reduce(0) { $0 + $1.serving.bytes } - sent[0].sum.bytes) / scale
-        let report = network.report(name: "", summary: "", seed: topology.seed)
-        outcome.plots = [report.servicePlot, report.spendingPlot].compactMap(\.self)
-        for index in outcome.plots.indices {
-            outcome.plots[index].take += " Each day stands for \(Self.pace), and one download can stand for several."
-        }
         return outcome
     }
 

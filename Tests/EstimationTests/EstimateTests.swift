@@ -1,3 +1,4 @@
+import Drawing
 import Primitives
 import Testing
 
@@ -21,7 +22,7 @@ private func traffic(_ bytes: some Sequence<UInt8>) -> SiteTraffic {
 private func estimate(_ lines: [String], allowance: ByteCount? = nil, friends: [Int]? = nil) throws -> Estimate {
     let traffic = traffic(lines.joined().utf8)
     var estimate = try #require(Estimate(traffic, allowance: allowance, server: "nginx"))
-    if let friends { _ = estimate.simulate(traffic, friends: friends) { _ in } }
+    if let friends { estimate.simulate(traffic, friends: friends) { _ in } }
     return estimate
 }
 
@@ -30,6 +31,7 @@ struct LogTests {
         #"::1 - - [29/Feb/2024:23:30:00 +0000] "GET /a b.zip HTTP/1.1" 200 7"#,
         #"a.example:443 ::1 - anna [01/Mar/2024:01:00:00 +0130] "GET /a b.zip HTTP/2.0" 200 7 "\"" "x" "more" 0.1"#,
         #"Mar  1 web nginx[12]: ::1 - - [2024-02-29T20:00:00-03:30] "GET /a b.zip HTTP/1.1" 200 7 "-" "-""#,
+        #"5e5e audio [29/Feb/2024:23:30:00 +0000] ::1 - 0A1B REST.GET.OBJECT a%20b.zip "GET /a b.zip HTTP/1.1" 200 - 7 9 70 10 "-" "x" -"#,
         #"{"ts":1709249400.25,"request":{"remote_ip":"::1","uri":"/a b.zip","headers":{"X":["\"size\":9"]}},"size":7,"status":200}"#,
         #"2024/02/29 23:30:00.250 INFO handled request {"request": {"client_ip": "::1", "uri": "/a b.zip"}, "size": 7, "status": 200}"#,
     ])
@@ -69,7 +71,7 @@ struct LogTests {
 }
 
 struct EstimateTests {
-    private let month = (1...31).map { line("/", 1000, day: $0) }
+    private let month = (1...31).map { line($0 > 1 ? "/" : "/a.css", 1000, day: $0) }
 
     @Test func `a stray date does not stretch the month`() throws {
         let stray = line("/", 0).replacing("2024", with: "2001")
@@ -90,6 +92,50 @@ struct EstimateTests {
                 result.commands.contains { $0.hasSuffix("source add site https://www.a.example/files/") }
                     == (verdict == .helps))
         }
+    }
+
+    @Test func `a log that may lack the downloads gets no verdict against Potluck`() throws {
+        let cases: [([String], Estimate.Verdict)] = [
+            (Array(month.dropFirst()), .logWithoutFiles),
+            (month + (0..<40).map { line("/\($0).mp3", 0) }, .logWithoutBytes),
+            (month + repeatElement("GET /1.mp3 30000000\n", count: 40), .unreadableLog),
+        ]
+        for (lines, verdict) in cases {
+            #expect(
+                try [nil, .gigabytes(100)].map { try estimate(lines, allowance: $0).verdict } == [verdict, verdict])
+        }
+    }
+
+    @Test(arguments: [
+        line("/a.zip", 4_000_000_000).replacing("- -", with: "- erik"), line("/a.zip?id=1&Expires=9", 4_000_000_000),
+        #"5e a [01/Mar/2024:00:00:00 +0000] ::1 arn:erik 0A REST.GET.OBJECT a.zip "GET /a.zip HTTP/1.1" 200 - 4000000000 9"#,
+        #"{"ts":1709251200,"request":{"method":"GET","uri":"/a.zip"},"user_id":"erik","size":4000000000,"status":200}"#,
+    ])
+    func `private downloads are no savings`(download: String) throws {
+        let result = try estimate([download + "\n"] + month)
+        #expect(
+            result.verdict == .privateFiles && result.total.carriedBytes == 0 && result.privateBytes == 4_000_000_000)
+    }
+
+    @Test func `ranges behind a proxy are not simulated as one reader's`() throws {
+        let results = try [{ $0 }, { $0 % 2 }].map { (reader: (Int) -> Int) in
+            let reads = (0..<300).map {
+                line("/a.mp3", 5_000_000, day: $0 % 3 + 1, minute: $0, reader: reader($0), status: 206)
+            }
+            return try estimate(month + reads, allowance: .gigabytes(1), friends: [])
+        }
+        #expect(
+            results.map { $0.networks.map(\.readers) } == [[300], []] && results.allSatisfy { $0.verdict == .helps })
+        #expect(results[1].assumptions == [Estimate.lackOfAddresses])
+    }
+
+    @Test func `the headline and the plots have the figures of the table`() throws {
+        let reads = (0..<300).map { line("/a.zip", 5_000_000, day: 9, minute: $0, reader: $0) }
+        let result = try estimate(month + reads, allowance: .gigabytes(1), friends: [1])
+        let rows = result.comparison.rows
+        #expect(result.headline.hasSuffix("With 1 friend, you would save \(rows[1][3])."))
+        #expect(rows.allSatisfy { result.html.contains("<title>idle friends: \($0[2])</title>") })
+        #expect(result.carriedDays.reduce(0) { $0 + $1.bytes } == result.total.carriedBytes)
     }
 
     @Test func `the commands get a certificate before the web server needs it, and count the site's traffic`() throws {

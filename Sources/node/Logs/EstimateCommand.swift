@@ -14,7 +14,7 @@ struct EstimateCommand: ParsableCommand {
         abstract: "Read a site's access logs, and say what Potluck would save.",
         discussion: """
             The command needs no node, sends nothing anywhere, and prints no reader's address. It reads the usual logs of nginx, \
-            Apache and Caddy in any order, also if they are compressed.
+            Apache, Caddy and S3 in any order, also if they are compressed.
 
             With --allowance, it replays the downloads in the simulator, and says how many readers the site would serve alone \
             and with friends.
@@ -66,16 +66,16 @@ struct EstimateCommand: ParsableCommand {
         guard var estimate = Estimate(traffic, allowance: monthly, server: server.rawValue) else {
             throw CommandError(
                 traffic.firstUnreadable.map {
-                    "No line can be read, beginning with \($0); give an access log in the format “combined” or “common”, or Caddy's."
+                    "No line can be read, beginning with \($0); give an access log in the format “combined” or “common”, or that of Caddy or S3."
                 } ?? "The log is empty; add the older ones, as in access.log*.")
         }
         let display = ProgressDisplay("Simulating", total: ByteCount(3000), unit: .items("days", each: 100))
-        let plots = estimate.simulate(traffic, friends: friends.map { [$0] } ?? [1, 3, 10]) {
+        estimate.simulate(traffic, friends: friends.map { [$0] } ?? [1, 3, 10]) {
             display.update(ByteCount(clamping: $0 * 3000))
         }
         display.end()
         if json { try Terminal.printJSON(estimate) } else { print(estimate) }
-        try page?.write(estimate.html(with: plots))
+        try page?.write(estimate.html)
     }
 
     private func read(_ files: [LogFile]) throws -> SiteTraffic {

@@ -26,7 +26,7 @@ extension Subject {
                     reader.finish(into: &traffic)
                     return Estimate(traffic, allowance: .gigabytes(1), server: "nginx")
                 }
-                let pages = estimates.map { $0?.html(with: "") }
+                let pages = estimates.map { $0?.html }
                 try claim(pages[0] == pages[1], "the result depends on the blocks in which the log is read")
                 guard let estimate = estimates[0] else { return false }
                 try claim(pages[0]?.utf8.firstRange(of: "<script".utf8) == nil, "a log's text becomes markup")
