@@ -87,7 +87,7 @@ extension ActiveAlerts {
         switch notice {
         case .unconfirmed: raise(.proxyUnconfirmed, notice.sentence)
         case .unnamed: raise(.proxySilent, notice.sentence)
-        case .further: raise(.proxyChain, notice.sentence)
+        case .further, .local: raise(.proxyChain, notice.sentence)
         case .named: clear(.proxySilent)
         case .buffering: raise(.proxyBuffering, notice.sentence)
         case .streaming: clear(.proxyBuffering)

@@ -15,6 +15,8 @@ struct Reader {
     let prefix: AddressRange?
     /// The owner is never advised to block such an address.
     let mayBeProxy: Bool
+    /// Whether the owner has lifted the limits for this address.
+    let isExempt: Bool
     let address: UInt64
     let block: UInt64
     /// Of the client's whole address and `User-Agent`.

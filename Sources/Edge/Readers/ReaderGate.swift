@@ -14,7 +14,8 @@ struct ReaderGate {
 
     private var services: EdgeServices { @inline(__always) _read { yield shared.services } }
 
-    var isLimited: Bool { shared.settings.limitsClients && (reader.prefix != nil || reader.isCrawler) }
+    var isLimited: Bool { hasLimits && (reader.prefix != nil || reader.isCrawler) }
+    private var hasLimits: Bool { shared.settings.limitsClients && !reader.isExempt }
 
     /// - Parameter isForFile: false for a page.
     func isBlocked(_ head: borrowing HTTPRequestHead, by publisher: NodeID, isForFile: Bool = true) -> Bool {
@@ -99,7 +100,7 @@ struct ReaderGate {
         guard services.ownersReserve.admits(size, to: kind == .rejection ? nil : reader.address, usage) else {
             return false
         }
-        guard shared.settings.limitsClients, case let client = namedClient, client != nil || kind != .answer else {
+        guard hasLimits, case let client = namedClient, client != nil || kind != .answer else {
             return true
         }
         return shared.answerQuotas.admit(size, kind, to: client, usage, at: services.now())
@@ -117,7 +118,7 @@ struct ReaderGate {
     }
 
     func admitDocument(_ size: ByteCount) -> Bool {
-        !shared.settings.limitsClients
+        !hasLimits
             || shared.answerQuotas.admitDocument(size, to: namedClient, services.allowance.usage, at: services.now())
     }
 

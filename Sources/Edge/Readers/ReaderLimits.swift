@@ -37,6 +37,7 @@ public final class ReaderLimits: Sendable {
         var changes = 0
         var crawlers = CrawlerPolicy.limit
         var blocks: [NodeID: BlockList] = [:]
+        var exempt: [AddressRange] = []
     }
 
     private let hash: ReaderHash
@@ -45,6 +46,7 @@ public final class ReaderLimits: Sendable {
     private let programs = Mutex([(agent: UInt64, program: Reader.Program)?](repeating: nil, count: 2048))
     /// Spares most nodes a lock in each request.
     private let hasHadBlocks = Atomic(false)
+    private let hasExempt = Atomic(false)
 
     /// - Parameter key: a secret that is the same at each start.
     public init(key: Bytes32, _ counts: Counts = Counts()) {
@@ -71,6 +73,12 @@ public final class ReaderLimits: Sendable {
         if !list.entries.isEmpty { hasHadBlocks.store(true, ordering: .releasing) }
     }
 
+    /// These readers are counted, but not limited.
+    public func exempt(_ readers: [ReaderPattern]) {
+        state.withLock { $0.exempt = readers.compactMap { if case .range(let range) = $0 { range } else { nil } } }
+        hasExempt.store(!readers.isEmpty, ordering: .releasing)
+    }
+
     func review(_ allowance: ReaderAllowance) -> [HeavyReaders.Unusual] {
         state.withLock { $0.counts.heavy.review(allowance) }
     }
@@ -86,6 +94,8 @@ public final class ReaderLimits: Sendable {
             prefix == nil ? (peer, 0) : (client, proxies.isAssumed && client != peer ? hash(peer) : 0)
         return Reader(
             client: client, prefix: prefix, mayBeProxy: prefix == nil || client == peer && peer.isPrivate,
+            isExempt: hasExempt.load(ordering: .acquiring)
+                && state.withLock { $0.exempt.contains { $0.contains(client) } },
             address: hash(address.household.first, after: namer),
             block: ~hash(address.sitePrefix.first, after: namer), identity: hash(client, after: agent),
             program: program(agent, of: head),

@@ -14,6 +14,8 @@ public enum ProxySetupNotice: Hashable, Sendable {
     case named(IPAddress)
     /// This address has reached the limits for one reader, and says that it asks for others.
     case further(IPAddress)
+    /// The web server names this local address for more readers than one could be.
+    case local(IPAddress)
 
     /// What the problem is, and what to do.
     public var sentence: String {
@@ -34,6 +36,11 @@ public enum ProxySetupNotice: Hashable, Sendable {
         case .further(let address):
             return "Readers were turned away because all requests from \(address) count as one reader's, although it "
                 + "claims to be a proxy; if it is your CDN, add the CDN's addresses to trustedProxies in node.yaml."
+        case .local(let address):
+            return
+                "Your web server names \(address) as the address of many readers, so this node cannot locate or limit them; "
+                + "if a proxy runs there, let the web server take their addresses from it (nginx: set_real_ip_from \(address); "
+                + "real_ip_header X-Forwarded-For; Apache: RemoteIPInternalProxy \(address); Caddy: trusted_proxies static \(address))"
         case .streaming(let address): return "The web server at \(address) no longer buffers whole files."
         case .named(let address):
             return "The proxy at \(address) now sends the addresses of its readers."

@@ -9,6 +9,10 @@ public struct TrustedProxies: Sendable {
     /// that address.
     public let isAssumed: Bool
 
+    /// Where a proxy in another container, or at the end of a tunnel, may be.
+    static let localNetworks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
+        .compactMap { AddressRange($0) }
+
     public init(_ blocks: [AddressRange] = []) {
         self.blocks = blocks
         isAssumed = false
@@ -45,10 +49,14 @@ public struct TrustedProxies: Sendable {
     }
 
     /// The address prefix under which a client's requests are counted. Nil if a proxy sends no client address, or sends
-    /// the address of another proxy: such a request may come from anywhere.
+    /// the address of another proxy: such a request may come from anywhere. A local address is taken for a proxy's.
     func sitePrefix(of client: IPAddress, from peer: IPAddress) -> AddressRange? {
-        guard !contains(client) else { return nil }
+        guard !contains(client), client == peer || !Self.isLocal(client) else { return nil }
         return isAssumed && client != peer ? client.sitePrefix.named(by: peer) : client.sitePrefix
+    }
+
+    static func isLocal(_ address: IPAddress) -> Bool {
+        address.isPrivate && localNetworks.contains { $0.contains(address) }
     }
 
     /// Searches the entries of a field from last to first for the client's address; nil if the field is absent. An

@@ -38,7 +38,12 @@ extension Connection {
 
     /// Called when a limit cannot be applied, because a proxy does not send its client's address.
     func noteUnnamedClient() {
-        if !head.namesClient { shared.proxies.tell(unnamed: peer) }
+        guard !currentReader.isExempt else { return }
+        if !head.namesClient {
+            shared.proxies.tell(unnamed: peer)
+        } else if client != peer {
+            services.reportProxies(.local(client))
+        }
     }
 
     /// A member's answer to a certificate authority, if the request is for the network's name (a host name that several

@@ -10,9 +10,6 @@ final class SilenceHandler: ChannelInboundHandler {
 
     /// How soon a change takes effect while nobody connects.
     private static let pause = TimeAmount.milliseconds(250)
-    /// Where a web server in another container may be, unless the operator has listed the proxies.
-    private static let localNetworks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
-        .compactMap { AddressRange($0) }
 
     private let shared: SharedServerState
     /// Nil at first, since an earlier process may have left its filter on the socket.
@@ -57,6 +54,6 @@ final class SilenceHandler: ChannelInboundHandler {
     /// A web server whose connections were dropped would keep the readers of its whole site waiting.
     private var webServers: [AddressRange] {
         let proxies = shared.settings.trustedProxies
-        return proxies.isAssumed ? Self.localNetworks : proxies.blocks.filter(\.first.isPrivate)
+        return proxies.isAssumed ? TrustedProxies.localNetworks : proxies.blocks.filter(\.first.isPrivate)
     }
 }

@@ -16,15 +16,21 @@ public struct BlockRequest: Codable, Equatable, Sendable {
     /// Such as `7d`; nil for no end.
     public let duration: String?
     public let isUndone: Bool?
+    /// Whether the readers are freed from the limits of their groups, instead of being blocked.
+    public let isExemption: Bool?
 
-    public init(_ kind: ReaderPattern.Kind?, _ what: String, for duration: String? = nil, isUndone: Bool = false) {
+    public init(
+        _ kind: ReaderPattern.Kind?, _ what: String, for duration: String? = nil, isUndone: Bool = false,
+        isExemption: Bool = false
+    ) {
         (self.kind, self.what, self.duration, self.isUndone) = (kind, what, duration, isUndone)
+        self.isExemption = isExemption
     }
 
     public func pattern() throws(AdminError) -> ReaderPattern {
         var text = what.withoutOuterQuotes.asciiFolded
         if kind != .program { text = String(text.trimmingPrefix("*.")).filter { !"[]".contains($0) } }
-        let kind = kind ?? Self.kind(of: text)
+        let kind = isExemption == true ? .range : kind ?? Self.kind(of: text)
         if self.kind == nil, kind == .program,
             text.lowercased().contains(#/[*,]|^(list|undo|all|crawlers|bots|robots|as\d+|mozilla\/5\.0)$/#)
         {
@@ -60,6 +66,7 @@ public struct BlockRequest: Codable, Equatable, Sendable {
 
     /// Entries that have ended are dropped.
     public func applied(to list: BlockList, at now: WallTime) throws(AdminError) -> BlockList {
+        let noun = isExemption == true ? "exemptions" : "blocks"
         let live = list.entries.filter { now < $0.until }
         let listed = kind == nil && isUndone == true ? live.first { $0.pattern.text == what }?.pattern : nil
         let pattern = if let listed { listed } else { try self.pattern() }
@@ -67,10 +74,10 @@ public struct BlockRequest: Codable, Equatable, Sendable {
         guard isUndone != true else {
             guard others.count == live.count else { return BlockList(others) }
             throw AdminError(
-                .conflict, "“\(pattern.text)” is not in the list of blocks; `\(program) block --list` shows it.")
+                .conflict, "“\(pattern.text)” is not in the list of \(noun); `\(program) block --list` shows it.")
         }
         guard others.count < BlockList.limit else {
-            throw AdminError(.noRoom, "A node can have \(BlockList.limit) blocks; undo some, or block larger ranges.")
+            throw AdminError(.noRoom, "A node can have \(BlockList.limit) \(noun); undo some, or name larger ranges.")
         }
         guard let duration else { return BlockList(others + [BlockList.Entry(pattern, until: .latest)]) }
         guard let time = Duration(duration), time >= .seconds(1) else {

@@ -46,14 +46,18 @@ public struct BlocksView: Codable, Equatable, Sendable {
     }
 
     public let blocks: [Entry]
+    /// The addresses that this node does not limit.
+    public let exemptions: [Entry]?
     /// The holders of this node's files that do not have this list.
     public let missingAt: [NodeReference]
 
-    public init(_ list: BlockList, missingAt: [NodeReference]) {
-        blocks = list.entries.map {
-            Entry(kind: $0.pattern.kind, name: $0.pattern.text, until: $0.until == .latest ? nil : $0.until)
+    public init(_ list: BlockList, exempting exempt: BlockList = BlockList(), missingAt: [NodeReference]) {
+        func entries(_ list: BlockList) -> [Entry] {
+            list.entries.map {
+                Entry(kind: $0.pattern.kind, name: $0.pattern.text, until: $0.until == .latest ? nil : $0.until)
+            }
         }
-        self.missingAt = missingAt
+        (blocks, exemptions, self.missingAt) = (entries(list), entries(exempt), missingAt)
     }
 
     public var warning: String? {

@@ -31,6 +31,7 @@ final class ReaderService: Service, ReaderOperations {
     private let writeQueue: DurableWriteQueue
     private let alerts: ActiveAlerts
     private let deliveries: Watched<BlockDeliveries>
+    private let storedExemptions: Mutex<BlockList>
     private let worker = Worker()
 
     init(
@@ -43,6 +44,7 @@ final class ReaderService: Service, ReaderOperations {
         )
         (gate, writeQueue, alerts) = (runner.library.gate, runner.writeQueue, runner.alerts)
         deliveries = Watched(BlockDeliveries(try runner.database.value(of: .blocks)))
+        storedExemptions = Mutex(try runner.database.value(of: .exemptions) ?? BlockList())
     }
 
     func run() async throws {
@@ -66,7 +68,7 @@ final class ReaderService: Service, ReaderOperations {
 
     func blocks() -> BlocksView {
         BlocksView(
-            list,
+            list, exempting: exemptions,
             missingAt: deliveries.value.missingAt.map {
                 roster[$0]?.node ?? NodeReference(id: $0, name: verifier.card(of: $0)?.name)
             })
@@ -76,10 +78,17 @@ final class ReaderService: Service, ReaderOperations {
         try await gate.pass()
         let refusal = try await writeQueue.perform { [self] database -> AdminError? in
             let next: BlockList
-            do throws(AdminError) { next = try request.applied(to: list, at: SystemClock.wallTime) } catch {
+            let isExemption = request.isExemption == true
+            do throws(AdminError) {
+                next = try request.applied(to: isExemption ? exemptions : list, at: SystemClock.wallTime)
+            } catch {
                 return error
             }
-            try database.set(Base32.encode(next.wireBytes), for: .blocks)
+            try database.set(Base32.encode(next.wireBytes), for: isExemption ? .exemptions : .blocks)
+            guard !isExemption else {
+                storedExemptions.withLock { $0 = next }
+                return nil
+            }
             limits.set(next, of: own)
             deliveries.withLock { $0.replace(by: next) }
             return nil
@@ -95,8 +104,14 @@ final class ReaderService: Service, ReaderOperations {
         BlockList(deliveries.value.list?.entries.filter { SystemClock.wallTime < $0.until } ?? [])
     }
 
+    private var exemptions: BlockList {
+        BlockList(storedExemptions.withLock(\.entries).filter { SystemClock.wallTime < $0.until })
+    }
+
     private func review() {
-        let (list, now) = (list, SystemClock.wallTime)
+        limits.exempt(exemptions.entries.map(\.pattern))
+        // The owner has decided about these.
+        let (list, now) = (BlockList(list.entries + exemptions.entries), SystemClock.wallTime)
         let found = server.unusualReaders().filter { each in
             each.isFlood
                 || !list.contains(at: now) { each.row.pattern.map($0.covers) == true }

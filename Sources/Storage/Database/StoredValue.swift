@@ -34,6 +34,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case supporters = "owner.supporters"
     case supportedPublishers = "owner.supported"
     case blocks = "owner.blocks"
+    case exemptions = "owner.exemptions"
     case takesRequests = "owner.takesRequests"
 
     case bill, storeLosses
@@ -83,7 +84,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
             .ownersAddresses:
             .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
-            .mirrors, .mirrorBounds:
+            .exemptions, .mirrors, .mirrorBounds:
             .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames, .mirrorAmounts,

@@ -6,7 +6,7 @@ import Primitives
 struct BlockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "block",
-        abstract: "Keep some readers away from your files.",
+        abstract: "Keep some readers away from your files, or lift their limits.",
         discussion: """
             `\(program) allowance --by reader` shows who takes most. A block also holds at the other nodes that have your \
             files. It does not apply to other publishers' files, or to traffic between nodes.
@@ -16,6 +16,7 @@ struct BlockCommand: AsyncParsableCommand {
               \(program) block --program Bytespider
               \(program) block --site ringtones.example
               \(program) block --undo 192.0.2.0/24
+              \(program) block --exempt 198.51.100.0/24 --for 30d
               \(program) block --list
             """)
 
@@ -33,29 +34,40 @@ struct BlockCommand: AsyncParsableCommand {
         name: .customLong("for"), help: ArgumentHelp("How long the block lasts, such as 12h or 7d.", valueName: "time"))
     var duration: String?
 
-    @Flag(help: "End the block.")
+    @Flag(help: "Instead of blocking these addresses, let them take more than one reader may.")
+    var exempt = false
+
+    @Flag(help: "End the block or the exemption.")
     var undo = false
 
-    @Flag(help: "List the blocks.")
+    @Flag(help: "List the blocks and the exemptions.")
     var list = false
 
     @OptionGroup var commonOptions: CommonOptions
 
     func validate() throws {
-        guard !list || what == nil && duration == nil && !(undo || isSite || isProgram) else {
+        guard !list || what == nil && duration == nil && !(undo || isSite || isProgram || exempt) else {
             throw ValidationError("--list shows all blocks; use it alone.")
         }
         guard list || what != nil else { throw ValidationError("Say whom to block, or use --list.") }
         guard !(isProgram && isSite) else { throw ValidationError("Use either --program or --site.") }
+        guard !exempt || !(isProgram || isSite) else { throw ValidationError("--exempt takes only addresses.") }
         guard !undo || duration == nil else { throw ValidationError("Use either --undo or --for.") }
     }
 
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
         guard let what else { return try show(await daemon.ask(AdminAPI.Path.blocks), Self.printList) }
-        let request = BlockRequest(isSite ? .site : isProgram ? .program : nil, what, for: duration, isUndone: undo)
+        let request = BlockRequest(
+            isSite ? .site : isProgram ? .program : nil, what, for: duration, isUndone: undo, isExemption: exempt)
         let phrase = undo ? nil : try request.pattern().phrase
         try show(await daemon.tell(AdminAPI.Path.blocks, request)) { view in
+            guard !exempt else {
+                let end = view.exemptions?.last?.until.map { " until \(HumanReadable.time($0))" } ?? ""
+                return Terminal.print(
+                    phrase.map { "This node does not limit readers \($0)\(end)." }
+                        ?? "The exemption of “\(what.printable)” has ended.")
+            }
             guard let phrase else {
                 let wider = (try? request.pattern()).flatMap { own in
                     view.blocks.first { ReaderPattern($0.kind, $0.name)?.covers(own) == true }
@@ -79,8 +91,9 @@ struct BlockCommand: AsyncParsableCommand {
     }
 
     private static func printList(_ view: BlocksView) {
-        guard !view.blocks.isEmpty else { return Terminal.print("Nobody is blocked.") }
-        let rows = view.blocks.map { [$0.kind.rawValue, $0.name, $0.until.map { HumanReadable.time($0) } ?? "no end"] }
+        let all = view.blocks.map { ($0.kind.rawValue, $0) } + (view.exemptions ?? []).map { ("exempt", $0) }
+        guard !all.isEmpty else { return Terminal.print("Nobody is blocked.") }
+        let rows = all.map { [$0, $1.name, $1.until.map { HumanReadable.time($0) } ?? "no end"] }
         Terminal.print(Table(["KIND", "READERS", "UNTIL"], rows: rows))
     }
 }

@@ -53,6 +53,24 @@ def loops(scene: Scene) -> None:
     scene.expect("  another file", [status(anna, new, f"90.2.{n}.1") for n in range(2)], [200, 200])
 
 
+def exemptions(scene: Scene) -> None:
+    [anna] = scene.network("anna", kind=TinyNode)
+    path = post(scene, anna, "talk.bin")
+    scene.expect("a loop is refused", [status(anna, path, "12.200.7.1") for _ in range(14)][-1], 429)
+    anna.succeed("block", "--exempt", "12.200.0.0/16", "--for", "1d")
+    scene.expect("until it is exempt", status(anna, path, "12.200.7.1"), 200)
+    anna.stop()
+    start(anna)
+    until(TIMEOUT, lambda: status(anna, path, "12.200.7.1") == 200, "it is exempt after a restart")
+    listed = anna.ask("block", "--list")
+    scene.expect("  the lists", (listed["blocks"], [each["name"] for each in listed["exemptions"]]), ([], ["12.200.0.0/16"]))
+    anna.succeed("block", "--exempt", "--undo", "12.200.0.0/16")
+    scene.expect("  it is refused when that ends", status(anna, path, "12.200.7.1"), 429)
+    scene.expect("readers behind a proxy in a container", {status(anna, path, "172.18.0.2") for _ in range(16)}, {200})
+    named_in_status(anna, "set_real_ip_from 172.18.0.2;")
+    scene.expect("  `status` does not advise to block it", "172.18.0.0/24" in anna.succeed("status"), False)
+
+
 def feeds(scene: Scene) -> None:
     [anna] = scene.network("anna", kind=TinyNode)
     anna.succeed("allowance", "--share", "5MB")
@@ -135,4 +153,4 @@ def supporter(scene: Scene) -> None:
     scene.expect("it sends a crawler back", status(fan, path, agent=CRAWLER), 302)
 
 
-SCENES = separate(setup, named(loops, feeds, cancelled, crawlers, blocks, supporter))
+SCENES = separate(setup, named(loops, exemptions, feeds, cancelled, crawlers, blocks, supporter))
