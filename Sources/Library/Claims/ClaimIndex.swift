@@ -62,6 +62,8 @@ struct ClaimIndex: Sendable {
     /// A file without claims is refused from here only until it is withdrawn.
     mutating func noteReconciled(_ file: FileID) {
         if detailed[file]?.allSatisfy(\.isWithdrawn) == true { set(nil, on: file) }
+        // A dictionary keeps the memory for the most entries that it has had.
+        if detailed.isEmpty { detailed = [:] }
     }
 
     private mutating func set(_ claims: [Claim]?, on file: FileID) {

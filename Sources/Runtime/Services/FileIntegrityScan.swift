@@ -52,7 +52,7 @@ struct FileIntegrityScan: Service {
                 if let next = rest?.popLast() {
                     guard await scan(next, from: &current) else { return }
                 } else if !current.isOver {
-                    current.isOver = true
+                    (current.isOver, rest) = (true, [])
                     saved = .now - Self.saveInterval
                 } else if now - current.began >= interval || now < current.began {
                     current = ScanProgress(began: now)

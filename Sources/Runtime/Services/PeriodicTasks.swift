@@ -117,7 +117,10 @@ struct PeriodicTasks: Service {
                 if !gate.defersDeletions { try? folder.discardRetired(at: SystemClock.wallTime) }
                 if moment - tidied >= Self.tidyingInterval {
                     tidied = moment
-                    Task { try? await writeQueue.perform { try $0.forgetLeftovers(goneFrom: folder) } }
+                    Task {
+                        try? await writeQueue.perform { try $0.forgetLeftovers(goneFrom: folder) }
+                        try? await writeQueue.perform { $0.releaseMemory() }
+                    }
                 }
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)

@@ -3,6 +3,13 @@ import Glibc
 import Primitives
 
 extension Database {
+    /// Drops the cached pages, statements and schema, which come back when they are needed. Those that were made while the node
+    /// had many files are spread over all its memory, and would keep the system from taking that back.
+    public func releaseMemory() {
+        try? queue.inDatabase { try $0.execute(sql: "PRAGMA writable_schema = RESET") }
+        queue.releaseMemory()
+    }
+
     /// Less than this is not worth the work.
     private static let leastFreed = ByteCount.megabytes(4)
 
