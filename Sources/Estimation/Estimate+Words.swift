@@ -23,7 +23,7 @@ extension Estimate {
     /// The first row of the comparison that has friends.
     private var gain: String {
         networks.first { $0.friends > 0 && $0.saving > 0 }.map {
-            " \($0.name.prefix(1).uppercased() + $0.name.dropFirst()), you would save \($0.savingText)."
+            " With \(NumberFormat.count($0.friends, "idle friend", "idle friends")), you would save \($0.savingText)."
         } ?? ""
     }
 

@@ -133,7 +133,7 @@ struct EstimateTests {
         let reads = (0..<300).map { line("/a.zip", 5_000_000, day: 9, minute: $0, reader: $0) }
         let result = try estimate(month + reads, allowance: .gigabytes(1), friends: [1])
         let rows = result.comparison.rows
-        #expect(result.headline.hasSuffix("With 1 friend, you would save \(rows[1][3])."))
+        #expect(result.headline.hasSuffix("With 1 idle friend, you would save \(rows[1][3])."))
         #expect(rows.allSatisfy { result.html.contains("<title>idle friends: \($0[2])</title>") })
         #expect(result.carriedDays.reduce(0) { $0 + $1.bytes } == result.total.carriedBytes)
     }
