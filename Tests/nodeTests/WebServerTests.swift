@@ -47,13 +47,17 @@ import Testing
     }
 
     @Test(arguments: WebServer.allCases) func `the lines hand over what estimates count`(server: WebServer) {
-        let lines = server.lines(for: [.init(folder: "", source: "site")], node: "a:1")
+        let lines = server.lines(for: [.init(folder: "", source: "site")], node: "a:1", secret: "s")
         #expect(lines.contains("(\(OldLink.siteEndings.joined(separator: "|")))$"))
-        #expect(lines.contains(server == .apache ? "-ge \(OldLink.leastLength.bytes) " : "Potluck-Site ask"))
+        let questions: [WebServer: String] = [
+            .apache: "-ge \(OldLink.leastLength.bytes) ", .caddy: "Potluck-Site ask", .nginx: "POTLUCK_SECRET s;",
+        ]
+        #expect(questions[server].map(lines.contains) == true)
     }
 
     @Test func `a folder and a source may have the names of each other's examples`() {
-        let lines = WebServer.caddy.lines(for: [.init(folder: "/downloads/1.0", source: "files")], node: "a:1")
+        let lines = WebServer.caddy.lines(
+            for: [.init(folder: "/downloads/1.0", source: "files")], node: "a:1", secret: "s")
         #expect(lines.contains(#"uri path_regexp ^/downloads/1\.0/ /files/"#))
     }
 

@@ -39,6 +39,16 @@ struct RequestReader {
         return length
     }
 
+    /// Whether the next request is in the format SCGI. No method of HTTP begins with a digit.
+    var hasSiteRequest: Bool { received.readableBytesView.first.map { $0 &- UInt8(ascii: "0") < 10 } ?? false }
+
+    /// Leaves a head of HTTP in its place, for which the answer is written. Nil while it is incomplete.
+    mutating func takeSiteRequest() throws(HTTPError) -> SiteRequest? {
+        guard let request = try SiteRequest(takingFrom: &received) else { return nil }
+        received = ByteBuffer(staticString: "HEAD / HTTP/1.0\r\n\r\n")
+        return request
+    }
+
     /// Removes a head of this length, and parses it.
     mutating func takeHead(_ length: Int, into head: inout HTTPRequestHead) throws(HTTPError) {
         defer { received.moveReaderIndex(forwardBy: length) }

@@ -2,6 +2,7 @@ import NIOCore
 import Primitives
 import Routing
 import Serving
+import Transport
 
 /// A file as one request has reached it: by which link, at whose cost, within which budget, and with which validators. It is found
 /// once, and all further steps read it.
@@ -23,6 +24,8 @@ final class Resource: Sendable {
     let version: Version?
     /// See `PathFile.fields`. At a link, they are those that a redirect has brought along.
     let fields: [String: String]
+    /// The `Cache-Control` of the site whose link has led here.
+    private let siteCaching: String?
     /// Why the link's claim permits no readers now.
     let refusal: GoneReason?
     /// Nil if no file has a budget.
@@ -50,6 +53,7 @@ final class Resource: Sendable {
             version = path.tag.map { Version(tag: $0, modified: path.modified) }
             fields = path.fields
         }
+        siteCaching = version == nil || link.isAtPath || link.key != nil ? nil : head.travellingValue("cache")
         let hasBudget = signer == nil && shared.services.budgets?.isEmpty == false
         let name = kind == .webSeed && !link.isAtPath ? link.nameOfSeededFile : link.name
         let access =
@@ -76,8 +80,14 @@ final class Resource: Sendable {
     func writeValidity(into buffer: inout ByteBuffer, isWeak: Bool = false) {
         buffer.writeEntityTag(tag, isWeak: isWeak)
         if let modified { buffer.write(field: "Last-Modified: ", HTTPDate.format(modified)) }
+        if let fields = path?.siteFields {
+            for field in fields { buffer.write(field: (field.name, field.value)) }
+            return
+        }
         if let path {
             buffer.writeCaching(of: path)
+        } else if let siteCaching {
+            buffer.write(field: ("Cache-Control", siteCaching))
         } else {
             buffer.writeCaching(of: link, lifetime: expires.map { $0 - foundAt })
         }
@@ -135,10 +145,12 @@ final class Resource: Sendable {
 
 extension HTTPRequestHead {
     fileprivate var fieldsOfOrigin: [String: String] {
-        PathFile.travellingFields.reduce(into: [:]) { fields, field in
-            fields[field.name] = decodedQueryValue(field.parameter).flatMap {
-                $0.count <= PathFile.fieldLimit ? String(validating: $0, as: UTF8.self) : nil
-            }
+        PathFile.travellingFields.reduce(into: [:]) { $0[$1.name] = travellingValue($1.parameter) }
+    }
+
+    fileprivate func travellingValue(_ parameter: StaticString) -> String? {
+        decodedQueryValue(parameter).flatMap {
+            $0.count <= PathFile.fieldLimit ? String(validating: $0, as: UTF8.self) : nil
         }
     }
 

@@ -42,11 +42,23 @@ struct Redirect {
             buffer.writeString("&\(field.parameter)=")
             buffer.write(encodingSegment: value.utf8)
         }
+        let site = resource.path?.siteFields
+        if let lines = site?.values(of: "cache-control"), !lines.isEmpty {
+            buffer.writeStaticString("&cache=")
+            buffer.write(encodingSegment: lines.joined(separator: ", ").utf8)
+        }
         if let path {
             buffer.writeStaticString("&at=")
             buffer.write(encodingPath: path)
         }
-        buffer.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
+        buffer.writeStaticString("\r\nCache-Control: no-store\r\n")
+        if let site {
+            for field in site where !["cache-control", "expires"].contains(field.name.lowercased()) {
+                buffer.write(field: (field.name, field.value))
+            }
+        } else {
+            buffer.writeStaticString("Access-Control-Allow-Origin: *\r\n")
+        }
         buffer.writeEntityTag(resource.tag)
         buffer.writeStaticString("Content-Type: text/plain; charset=utf-8\r\nX-Content-Type-Options: nosniff\r\n")
         buffer.write(field: "Content-Length: ", decimal: Int64(Self.body.utf8CodeUnitCount))

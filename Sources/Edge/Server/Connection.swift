@@ -221,6 +221,10 @@ final class Connection: ChannelDuplexHandler, RoundMember {
         loop: while isWritable {
             switch phase {
             case .idle:
+                if reader.hasSiteRequest, isOnThisMachine {
+                    answerSiteRequest()
+                    break loop
+                }
                 guard takeHead() else { break loop }
                 answer()
                 // A client may send many requests without reading the small responses. So the responses are handed to
@@ -268,6 +272,16 @@ final class Connection: ChannelDuplexHandler, RoundMember {
             head.keepsAlive = false
             refuse(error)
             return false
+        }
+    }
+
+    /// If the connection closes without an answer, the site sends the file itself.
+    private func answerSiteRequest() {
+        do {
+            guard let request = try reader.takeSiteRequest() else { return awaitHead() }
+            if takeHead() { answer(request) }
+        } catch {
+            close()
         }
     }
 

@@ -99,6 +99,7 @@ extension Connection {
             guard !gate.isBlocked(head, by: services.own) else { return refuse(Refusal(.blocked)) }
             answerBytes(
                 of: Resource(unposted, at: RequestedLink(unposted.id, name: name, from: .path(file)), head, shared))
+        case .atSite(let link): redirect(to: link)
         case .unmeasured:
             respond(bare: .ok) {
                 $0.writeContent(

@@ -1,5 +1,6 @@
 public import Primitives
 public import Routing
+public import Transport
 
 /// A reader's request for a path of a tree or a source.
 public struct PathRequest: Sendable {
@@ -15,6 +16,24 @@ public struct PathRequest: Sendable {
     public var household: AddressRange { client.household }
 }
 
+extension PathRequest {
+    /// A look-up by this machine, which wants no bytes.
+    public init(at segments: [String]) {
+        var head = HTTPRequestHead()
+        head.method = .head
+        // nginx writes reserved characters as they are when it hands the request over.
+        let path = segments.flatMap {
+            ["/"]
+                + $0.unicodeScalars.map {
+                    "%?#".unicodeScalars.contains($0) ? PercentEncoding.encode("\($0)") : "\($0)"
+                }
+        }
+        self.init(
+            segments: segments, encodedPath: path.joined(), head: head,
+            client: .v4(0x7F00_0001), connection: 0)
+    }
+}
+
 /// Finds the files of trees and sources.
 public protocol PathBackend: Sendable {
     /// Whether a tree or a source has this name. Called on the event loop.
@@ -22,6 +41,8 @@ public protocol PathBackend: Sendable {
     /// Nil if the website has to answer, for example for a folder.
     func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
     func sender(of request: PathRequest) async -> SiteAnswer
+    /// Whether this node answers in the site's place.
+    func takes(_ request: SiteRequest) async -> Bool
     /// Nil if it would save little, or take long.
     func compressed(_ file: RoutingFile, at path: PathFile?) async -> CompressedFile?
     /// Whether a request for this account or source has to be answered by a member's index. Called on the event loop.
@@ -38,6 +59,8 @@ public struct PathFile: Sendable {
         case unposted(RoutingFile)
         /// For `HEAD`: nobody knows its length without fetching it.
         case unmeasured
+        /// Only the site with this link knows whether the reader may have it.
+        case atSite(String)
     }
 
     /// What becomes of a reader's request at this node.
@@ -73,6 +96,8 @@ public struct PathFile: Sendable {
     public var lifetime = Duration.zero
     /// Further fields of its responses. Their values are printable.
     public var fields: [String: String] = [:]
+    /// If it is sent in a site's place: what that says about keeping and sharing it, and about its own host.
+    public var siteFields: [HeaderField]?
     /// Whether only this node can send it rightly, whatever its name.
     public var isBound = false
     /// Whether even a bound file is redirected if this node cannot send it. A playlist without a folder may name whole URLs.

@@ -5,6 +5,38 @@ import Primitives
 import Storage
 
 extension Library {
+    public func takes(_ request: SiteRequest) async -> Bool {
+        guard request.segments.count > 1, let source = sources.settings[request.segments[0]],
+            let paths = try? await sources.paths(of: request.segments[0])
+        else { return false }
+        guard paths.isSiteSecret(request.secret) else {
+            await paths.noteOutdatedLines()
+            return false
+        }
+        do {
+            var wish = try wish(for: PathRequest(at: request.segments), in: source, mustBePosted: false)
+            (wish.isFromReader, wish.admit) = (false, { .zero })
+            return try await paths.takes(request, for: wish)
+        } catch {
+            return Self.refuses(request.segments, after: error)
+        }
+    }
+
+    /// The site must not send without a limit what this node cannot afford, but its pages need their images.
+    private static func refuses(_ path: [String], after error: any Error) -> Bool {
+        HTTPError(describing: error).status == .unavailable && !MediaType.of(name: path.last ?? "").hasPrefix("image/")
+    }
+
+    /// Where a reader is sent who asks this node for a file that its site may protect.
+    func siteLink(for request: PathRequest) async -> String? {
+        guard let source = sources.settings[request.segments[0]], request.head.value(of: "potluck-site") == nil,
+            let key = try? wish(for: request, in: source, mustBePosted: false).key,
+            let paths = try? await sources.paths(of: request.segments[0]), await !paths.isOpen(key)
+        else { return nil }
+        return await paths.site?.link(to: key)
+    }
+
+    /// For the lines of Apache and Caddy, and for those that version 0.5.0 has printed.
     public func sender(of request: PathRequest) async -> SiteAnswer {
         guard request.segments.count > 1, let source = sources.settings[request.segments[0]] else { return .unknown }
         let isChecked = request.head.value(of: "potluck-checked") != "no"
@@ -12,11 +44,12 @@ extension Library {
             var wish = try wish(for: request, in: source, mustBePosted: false)
             // All the site's readers ask through one address, and the site would have answered each of them itself.
             (wish.isFromReader, wish.admit) = (false, { .zero })
-            return try await sources.paths(of: request.segments[0]).sender(for: wish, isChecked: isChecked)
+            let paths = try await sources.paths(of: request.segments[0])
+            // Only nginx sends this field.
+            if request.head.value(of: "potluck-checked") != nil { await paths.noteOutdatedLines() }
+            return try await paths.sender(for: wish, isChecked: isChecked)
         } catch {
-            // The site must not send without a limit what this node cannot afford, but its pages need their images.
-            let isImage = MediaType.of(name: request.segments.last ?? "").hasPrefix("image/")
-            guard HTTPError(describing: error).status == .unavailable, !isImage else { return .unknown }
+            guard Self.refuses(request.segments, after: error) else { return .unknown }
             return isChecked || source.folder == nil ? .node : .unchecked
         }
     }
@@ -29,14 +62,14 @@ extension SourcePaths {
 
     /// - Parameter isChecked: false if the site has yet to apply its own rules to the link.
     func sender(for wish: Wish, isChecked: Bool) async throws -> SiteAnswer {
-        let answer = try await senderBySize(for: wish)
+        let answer = isOpen(wish.key) ? try await senderBySize(for: wish) : .unknown
         guard answer != .unknown, !pieces.origin.habits.isRemote else { return answer }
         if isChecked { paths[wish.key]?.checkedUntil = clock.now() + Self.memoryOfCheck }
         return isChecked || answer == .site && clock.now() < paths[wish.key]?.checkedUntil ?? .zero
             ? answer : .unchecked
     }
 
-    private func senderBySize(for wish: Wish) async throws -> SiteAnswer {
+    func senderBySize(for wish: Wish) async throws -> SiteAnswer {
         if pieces.origin.habits.isRemote, let phase = paths[wish.key]?.phase, !phase.isAbsent,
             !isLarge(wish.key, unknown: true),
             let askedAt = phase.askedAt, clock.now() - askedAt < Self.memoryOfSmall

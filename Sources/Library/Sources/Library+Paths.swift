@@ -38,6 +38,7 @@ extension Library: PathBackend {
                 if HTTPError(describing: error).status == .unavailable { absence = HTTPError(describing: error) }
             }
         }
+        if let link = await siteLink(for: request) { return PathFile(.atSite(link), modified: 0) }
         if let absence { throw absence }
         return nil
     }
@@ -46,8 +47,10 @@ extension Library: PathBackend {
         let name = request.segments[0]
         if let shelf = shelf(named: name, at: request.head) { return try await shelf.file(at: request) }
         guard let source = sources.settings[name] else { return try await file(inTreeAt: request) }
-        let wish = try wish(for: request, in: source, mustBePosted: mustBePosted)
+        var wish = try wish(for: request, in: source, mustBePosted: mustBePosted)
         let paths = try await sources.paths(of: name)
+        wish.isFromSite = request.head.value(of: "potluck-site").map(paths.isSiteSecret) == true && !mustBePosted
+        guard await paths.admits(wish) else { throw HTTPError.notFound }
         let isPlaylist = source.streamPart(at: wish.key) == .playlist
         guard !isPlaylist || !mustBePosted, var file = try await paths.file(for: wish) else { return nil }
         if isPlaylist, wish.wantsBytes { await paths.note(viewer: request.client, of: file, at: wish.key) }
@@ -157,7 +160,7 @@ extension Library: PathBackend {
     /// Nil if the source has no index of this folder. With more than `limit` names, some may be missing.
     public func entries(ofSourceAt segments: [String], limit: Int) async throws -> [FolderEntry]? {
         let (paths, folder) = (try await sources.paths(of: segments[0]), Array(segments.dropFirst()))
-        guard paths.pieces.source.index != false, folder.allSatisfy(\.isPrintable),
+        guard paths.pieces.source.index != false, await paths.site == nil, folder.allSatisfy(\.isPrintable),
             Privacy(ofPath: folder, isFolder: true) == nil
         else { return nil }
         do {

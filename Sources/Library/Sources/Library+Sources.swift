@@ -64,7 +64,7 @@ extension Library {
         await Task { if let bucket { await bucket.check() } else { await paths.checkHealth() } }.wait(until: end)
         let (records, health) = await (paths.records.values, paths.health)
         (view.files, view.size) = (records.count, records.reduce(.zero) { $0 + $1.length })
-        view.requests = health.counts
+        (view.requests, view.siteSecret) = (health.counts, paths.pieces.host.siteSecret)
         view.problem = await problem(of: paths) ?? bucket?.problem
         if isNew, view.problem == nil { view.remarks = await remarks.wait(until: end + .seconds(3))?.get() }
         if isNew, !sharesBucket(ofSource: name), let remark = snapshot.remark(onName: name) {

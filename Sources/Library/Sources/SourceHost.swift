@@ -9,6 +9,8 @@ public protocol OriginHost: Sendable {
     var sources: [String: Source] { get }
     var folder: PieceFolder { get }
     var dataDirectory: String { get }
+    /// See `SourceView.siteSecret`.
+    var siteSecret: String { get }
 
     func bucket(_ settings: BucketSettings) -> Bucket
     /// See `HTTPClient.download`.

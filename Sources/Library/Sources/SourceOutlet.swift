@@ -1,4 +1,5 @@
 import Catalogue
+import Foundation
 import Operations
 import Primitives
 import Routing
@@ -11,11 +12,15 @@ protocol SourceOutlet: Sendable {
     /// Whether a posted file is still here, and its claim has not been ended.
     func stands(_ file: FileID, at key: String) async -> Bool
     /// In place of the path's earlier file.
-    func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) async throws
+    func post(
+        _ file: IngestedFile, as row: SourceRow, typed mediaType: String, of version: SourceVersion, from source: String
+    ) async throws
     /// See `SourceHost.tie`.
     func tie(_ file: FileID, to reading: OriginReading, of source: String) async throws
     /// Returns false if it has to be tried again.
     func save(_ changes: SourceChanges, of source: String) async -> Bool
+    /// Returns false if it has failed.
+    func save(_ site: SourceSite?, of source: String) async -> Bool
     /// Whether a crowd can hope for copies.
     func hasHelpers() async -> Bool
     /// See `SourceHost`.
@@ -49,13 +54,15 @@ struct LibraryOutlet: SourceOutlet {
         await host.answers(for: file) && !library.lacksClaim(on: file, atSource: key) || library.isDenied(file)
     }
 
-    func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) async throws {
+    func post(
+        _ file: IngestedFile, as row: SourceRow, typed mediaType: String, of version: SourceVersion, from source: String
+    ) async throws {
         let id = file.digests.fileID
         guard !library.isDenied(id) else { return try await library.note(file.digests.length, ofDenied: id) }
         let object = version.reading.inPlace == nil ? SourceObject(version.reading.file, of: source) : nil
         try await posting.perform(for: [id.bytes.words.0 % Self.postsAtOnce]) {
             try await host.keep(id, in: object) {
-                try await library.post(file, as: row, mediaType: version.routing.mediaType, storesBytes: $0)
+                try await library.post(file, as: row, mediaType: mediaType, storesBytes: $0)
             }
         }
     }
@@ -74,6 +81,16 @@ struct LibraryOutlet: SourceOutlet {
                 try await library.update(sourceFiles: rows, ending: changes.ended)
             }
             for (key, file) in changes.wantedCopies { try await library.askForCopies(of: file, atSource: key) }
+        }
+    }
+
+    func save(_ site: SourceSite?, of source: String) async -> Bool {
+        await library.background.attempt("save the site of its source “\(source)”") {
+            try await library.database.perform { database in
+                var all = try database.sourceSites()
+                all[source] = site
+                try database.set(String(decoding: JSONEncoder().encode(all), as: UTF8.self), for: .sourceSites)
+            }
         }
     }
 

@@ -47,6 +47,10 @@ extension SourcePaths {
             file.note = watcher(of: key, posted.demand, posted.record.length, nil)
         }
         file.source = name
+        let view = paths[key]?.atSite.view
+        file.mediaType = view?.mediaType ?? paths[key]?.posted?.record.siteType ?? file.mediaType
+        if wish.isFromSite { file.siteFields = view?.linkFields }
+        if !isOpen(key) { (file.isBound, file.mayLeavePath) = (true, false) }
         let mayBeKept = isCurrent && pieces.source.streamPart(at: key) != .playlist
         file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: mayBeKept, at: clock.second)
         return file
@@ -54,10 +58,11 @@ extension SourcePaths {
 
     /// The origin's fields that other holders would not send, since they know only the file's name and type.
     func ownFields(of file: OriginFile?, at key: String) -> [String: String] {
-        var fields = paths[key]?.presentation.fields ?? [:]
+        let view = paths[key]?.atSite.view
+        var fields = view?.fileFields ?? paths[key]?.presentation.fields ?? [:]
         fields["Content-Encoding"] = file?.coding
         if let disposition = fields["Content-Disposition"], let name = Self.segments(of: key).last,
-            ContentHeaders(name: name, mediaType: file?.mediaType ?? MediaType.of(name: name))
+            ContentHeaders(name: name, mediaType: view?.mediaType ?? file?.mediaType ?? MediaType.of(name: name))
                 .implies(disposition: disposition)
         {
             fields["Content-Disposition"] = nil

@@ -23,7 +23,7 @@ extension SourcePaths {
             pieces.note(version.reading.file, isWrong: false)
             paths[key]?.phase.noteRightContent()
             guard pieces.source.streamPart(at: key) != .playlist else { return endPosted(key) }
-            await post(hashed, of: version, at: key)
+            if isOpen(key) { await post(hashed, of: version, at: key) }
         case .failure(let failure):
             paths[key]?.version = nil
             paths[key]?.lack = .failure(failure)
@@ -50,12 +50,15 @@ extension SourcePaths {
             posted.record.succeed(earlier.record)
             posted.demand = earlier.demand
         }
+        posted.record.siteType = path.atSite.view?.mediaType ?? path.posted?.record.siteType
         if pieces.source.live == true { posted.record.expires = posted.record.readAt + Posting.segmentLifetime }
         if paysForCopies(posted, at: key) { posted.record.wantsCopies = true }
         paths[key]?.postableAt = nil
         changes.ended.removeAll { $0 == (key, id) }
         do {
-            try await outlet.post(hashed, as: posted.record.row(at: key), of: version, from: name)
+            try await outlet.post(
+                hashed, as: posted.record.row(at: key), typed: posted.record.mediaType(named: key), of: version,
+                from: name)
         } catch {
             paths[key]?.postableAt = clock.now() + Self.pauseAfterFailedPost
             // A conflict means that the same content is being posted or copied.
@@ -127,6 +130,7 @@ extension SourcePaths {
     func retire() async {
         isRetired = true
         for key in paths.keys { end(key) }
+        if site != nil, pieces.host.sources[name] == nil, await outlet.save(nil, of: name) { site = nil }
         await save()
     }
 
@@ -216,6 +220,7 @@ extension SourcePaths {
             due += unchecked.keys.prefix(habits.isRemote ? Self.checks.atOnce : .max)
         }
         for key in due { await check(key) }
+        await followSite()
         settleDoubts(at: now)
         await checkHealth()
         // Version 0.3.0 has stored the files of a website beside the cache.
@@ -254,5 +259,7 @@ extension SourcePaths {
         }
     }
 
-    var problem: String? { health.problem(of: name, at: place, hasFiles: postedCount > 0, now: clock.now()) }
+    var problem: String? {
+        health.problem(of: name, at: place, hasFiles: postedCount > 0, now: clock.now()) ?? siteProblem
+    }
 }

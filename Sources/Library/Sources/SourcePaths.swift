@@ -33,6 +33,9 @@ actor SourcePaths {
         var pageSince: Instant?
         /// Until then, the site is known to answer for the old link.
         var checkedUntil = Instant.zero
+        /// See `SourceFile.written`.
+        var written: Int64?
+        var atSite = AtSite()
         var usedAt = Instant.zero
     }
 
@@ -52,6 +55,8 @@ actor SourcePaths {
         var wantsLaterPart = false
         /// False if it counts in no statistics.
         var isFromReader = true
+        /// Whether the source's site has handed the request over.
+        var isFromSite = false
         /// How long a question of this reader has to wait. Throws if too many are waiting.
         var admit: @Sendable () throws -> Duration = { .zero }
     }
@@ -70,6 +75,9 @@ actor SourcePaths {
     let clock: SourceClock
     var paths: [String: Path] = [:]
     var postedCount = 0
+    /// Nil until a site has handed one of its files over.
+    var site: SourceSite?
+    var watch = SiteWatch()
     var changes = SourceChanges()
     var health = SourceHealth()
     var isSaving = false
@@ -86,7 +94,11 @@ actor SourcePaths {
     /// The settings under which the paths were looked up.
     private var applied: Source
 
-    init(_ pieces: SourcePieces, records: [String: SourceRecord], outlet: any SourceOutlet, clock: SourceClock) {
+    init(
+        _ pieces: SourcePieces, records: [String: SourceRecord], site: SourceSite? = nil, outlet: any SourceOutlet,
+        clock: SourceClock
+    ) {
+        self.site = site?.place == pieces.source.place ? site : nil
         (self.pieces, place, self.outlet, self.clock) = (pieces, pieces.source.place, outlet, clock)
         paths = records.mapValues { record in
             Path(
@@ -310,6 +322,7 @@ actor SourcePaths {
         (path.presentation, path.allowsStale, path.lack) = (presentation, terms.allowsStale, .failure(.changed))
         (path.pageSince, path.isGenerated) = (nil, reading.state.withLock(\.isGenerated))
         let found = reading.file
+        path.written = reading.inPlace?.written
         if !isDistrusted, path.posted?.record.describes(found) == true, path.version?.reading.file.salt == nil {
             path.version = nil
             if path.posted?.record.origin == nil {

@@ -21,7 +21,7 @@ final class SourcePieces: Sendable {
 
     let name: String
     let cache: PieceCache
-    private let host: any OriginHost
+    let host: any OriginHost
     private let clock: SourceClock
     private let secretTerms: SourceSecrets.Lookup
     private let state: Mutex<State>

@@ -37,6 +37,8 @@ struct SourceRecord: Codable, Sendable {
     var device: UInt64?
     /// Nil in records up to version 0.4.0, which may have cut a website's file to the length that `HEAD` stated.
     var isLengthSure: Bool?
+    /// The media type that a site with old links has given it.
+    var siteType: String?
     /// Set for a segment of a live stream.
     var expires: WallTime?
 
@@ -66,6 +68,12 @@ struct SourceRecord: Codable, Sendable {
 }
 
 extension Database {
+    /// By the names of their sources.
+    func sourceSites() throws -> [String: SourceSite] {
+        try setting(.sourceSites).map { try JSONDecoder().decode([String: SourceSite].self, from: Data($0.utf8)) }
+            ?? [:]
+    }
+
     /// Where the files were last seen that only the folders of sources have.
     public func pathsInSourceFolders() throws(StorageError) -> [FileID: String] {
         let (files, decoder) = (try filesOfSourcesAlone(), JSONDecoder())

@@ -113,11 +113,12 @@ public final class SourceRegistry: Sendable {
             }
         }
         if !ended.isEmpty { try await library.update(sourceFiles: [], ending: ended) }
+        let sites = try await library.database.perform { try $0.sourceSites() }
         await followSettings()
         let all = state.withLock { [records] state in
             state.outlet = outlet
             state.paths = state.pieces.mapValues {
-                SourcePaths($0, records: records[$0.name] ?? [:], outlet: outlet, clock: clock)
+                SourcePaths($0, records: records[$0.name] ?? [:], site: sites[$0.name], outlet: outlet, clock: clock)
             }
             return state.paths
         }

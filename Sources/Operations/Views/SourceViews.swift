@@ -131,6 +131,8 @@ public struct SourceView: Codable, Equatable, Sendable {
     public var requests: SourceCounts?
     /// For a source that has just been added: what is withheld, and what will probably not work.
     public var remarks: [String]?
+    /// With this, the lines for old links show that a request has passed the site's rules.
+    public var siteSecret: String?
 
     public init(name: String, source: Source, link: String) {
         (self.name, self.source, self.link) = (name, source, link)

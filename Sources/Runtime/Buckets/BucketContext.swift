@@ -12,6 +12,7 @@ import Transport
 /// What the store and the sources need of the node.
 struct BucketContext: Sendable {
     let own: NodeID
+    let siteSecret: String
     let folder: PieceFolder
     let fileStore: FileStore
     let inbox: Inbox

@@ -21,7 +21,7 @@ final class LocalSites: Sendable {
 
     /// The forms in which to try a request, until one reaches a server.
     func asStranger(_ request: HTTPClientRequest) async -> [HTTPClientRequest] {
-        guard let host = URL(string: request.url)?.host() else { return [request] }
+        guard request.localAddress == nil, let host = URL(string: request.url)?.host() else { return [request] }
         let ways = await known.withLock { known in
             if let last = known[host], .now - last.at < Self.lifetime { return last.ways }
             let ways = Task {

@@ -29,6 +29,7 @@ struct OriginAccess: OriginHost {
     var sources: [String: Source] { context.settings.sources }
     var folder: PieceFolder { context.folder }
     var dataDirectory: String { context.settings.current.data }
+    var siteSecret: String { context.siteSecret }
 
     func bucket(_ settings: BucketSettings) -> Bucket { context.bucket(settings) }
 

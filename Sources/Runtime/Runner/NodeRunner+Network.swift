@@ -162,7 +162,8 @@ extension NodeRunner {
         (client.httpClient, client.fileClient) = (try HTTPClient(settings: connections), nil)
         (free.httpClient, free.fileClient) = (try HTTPClient(settings: connections), nil)
         let context = BucketContext(
-            own: identity.nodeID, folder: folder, fileStore: fileStore, inbox: inbox, routing: routing,
+            own: identity.nodeID, siteSecret: Base32.encode(identity.secret(for: "potluck sites 1").array),
+            folder: folder, fileStore: fileStore, inbox: inbox, routing: routing,
             writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client,
             freeClient: free
         ) { [replacement] in replacement.remaining != nil }

@@ -38,6 +38,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case takesRequests = "owner.takesRequests"
 
     case bill, storeLosses
+    case sourceSites = "sources.sites"
     case mirrorAmounts = "mirrors.amounts"
     case mirrorBounds = "mirrors.bounds"
     case budgets = "files.budgets"
@@ -86,7 +87,8 @@ public enum StoredValue: String, CaseIterable, Sendable {
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
             .exemptions, .mirrors, .mirrorBounds:
             .owner
-        case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
+        case .bill, .storeLosses, .sourceSites, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims,
+            .doubtfulNetworkName,
             .withdrawnNames, .mirrorAmounts,
             .postedNames, .secretSurvey, .leftNetworks, .earlierNetworks, .earlierCircle:
             .node

@@ -18,7 +18,7 @@ public struct SourceFile: Sendable {
     /// The same in seconds since 1970.
     public var changed: Int64 { changedAt.milliseconds / 1000 }
     /// The date that `ls` shows, which a copy can keep.
-    let written: Int64
+    public let written: Int64
     public let device: UInt64
     /// Stays the same for an open file that is only renamed, replaced or deleted.
     private let content: [Int]

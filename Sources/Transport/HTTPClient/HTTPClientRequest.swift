@@ -17,6 +17,8 @@ public struct HTTPClientRequest: Sendable {
     public var localAddress: IPAddress?
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
     public var authority: String?
+    /// False only for a server on this machine, whose certificate may be meant for a CDN in front of it.
+    public var checksCertificate = true
     /// If true, the client never connects to private addresses (`IPAddress.isPrivate`), even if the host's name
     /// resolves to one.
     public var refusesPrivate = false

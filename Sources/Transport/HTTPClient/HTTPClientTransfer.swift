@@ -154,6 +154,9 @@ final class HTTPClientTransfer {
         // This option replaces the system's file of certificate authorities. libcurl still trusts the system's
         // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
+        if !request.checksCertificate {
+            for option in [CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST] { set(option, 0) }
+        }
         if let address = request.localAddress { set(CURLOPT_INTERFACE, "host!\(address)") }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)

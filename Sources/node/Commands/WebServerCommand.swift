@@ -62,7 +62,9 @@ struct WebServerCommand: AsyncParsableCommand {
         }
         let guessed = views.compactMap(WebServer.OldLinks.init).filter(\.isPlain)
         guard !guessed.isEmpty else { return server.configuration(of: site, node: node) }
-        let lines = server.lines(for: guessed, node: node).split(separator: "\n").map { "#   \($0)\n" }
+        let lines = server.lines(for: guessed, node: node, secret: try secret(in: views)).split(separator: "\n").map {
+            "#   \($0)\n"
+        }
         return server.configuration(of: site, node: node) + """
 
             # These lines belong into the configuration of your existing site, where they hand its large files to this node.
@@ -91,13 +93,24 @@ struct WebServerCommand: AsyncParsableCommand {
                 "Links below \(links.folder)/ go to the source “\(links.source)”. For another folder, add `\(links.source)=/other`."
             )
         }
-        for view in views where view.source.folder != nil && all.contains(where: { $0.source == view.name }) {
+        if server == .nginx {
+            Terminal.remark("Each location that sends these files needs one further line, which the first comment has.")
+        }
+        for view in views
+        where server != .nginx && view.source.folder != nil && all.contains(where: { $0.source == view.name }) {
             Terminal.remark(
                 "The source “\(view.name)” reads a folder, so passwords and bans in the web server's configuration do not protect "
                     + "its files. If some of them are private, add the folder's URL as the source instead.")
         }
         // The first rule that matches counts.
-        return server.lines(for: all.sorted { $0.folder > $1.folder }, node: node)
+        return server.lines(for: all.sorted { $0.folder > $1.folder }, node: node, secret: try secret(in: views))
+    }
+
+    private func secret(in views: [SourceView]) throws -> String {
+        guard let secret = views.first?.siteSecret else {
+            throw CommandError("The running node has an older version; run `\(program) restart`.")
+        }
+        return secret
     }
 
     private func links(_ text: String, _ views: [SourceView]) throws -> WebServer.OldLinks {

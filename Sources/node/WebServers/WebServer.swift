@@ -98,8 +98,10 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
     }
 
     /// The lines for the configuration of an existing site.
-    func lines(for sources: [OldLinks], node: String) -> String {
-        var (first, each, once) = ("", template.oldLinks.replacing(Self.example.node, with: node), "")
+    /// - Parameter secret: see `SourceView.siteSecret`.
+    func lines(for sources: [OldLinks], node: String, secret: String) -> String {
+        let lines = template.oldLinks.replacing(Self.example.node, with: node).replacing("your-secret", with: secret)
+        var (first, each, once) = ("", lines, "")
         if self == .nginx, let rule = each.firstRange(of: #/if \(\$potluck_link ~ .*\n(?: .*\n)+\}\n/#) {
             (first, once) = (String(each[..<rule.lowerBound]), String(each[rule.upperBound...]))
             each = String(each[rule])

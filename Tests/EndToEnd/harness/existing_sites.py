@@ -21,14 +21,20 @@ class Site(AbstractContextManager):
     command = ""
     configuration = ""
 
-    def __init__(self, root: Path, node_port: int, is_unlimited: bool = False, printed: str = "") -> None:
-        """`printed` takes the place of the lines from `deploy`."""
+    def __init__(self, root: Path, node_port: int, is_unlimited: bool = False, printed: str = "", secret: str = "none") -> None:
+        """`printed` takes the place of the lines from `deploy`, and `secret` is filled into these."""
         [self.port] = free_ports(1)
         self.url = f"http://127.0.0.1:{self.port}"
         folder = self.folder = Path(tempfile.mkdtemp(prefix=self.name, dir=root.parent))
         self.log = folder / "log"
-        lines = printed or self.lines(node_port, is_unlimited)
-        (folder / "conf").write_text(self.configuration.format(folder=folder, root=root, port=self.port, lines=lines))
+        self.root = root
+        self.start(printed or self.lines(node_port, is_unlimited).replace("your-secret", secret))
+
+    def start(self, lines: str) -> None:
+        """In the lines, HOOK stands for what they want to have in a location of nginx."""
+        folder, hook = self.folder, "".join(re.findall(r"# +(if \(\$potluck\).*)", lines)[:1])
+        configuration = self.configuration.format(folder=folder, root=self.root, port=self.port, lines=lines)
+        (folder / "conf").write_text(configuration.replace("HOOK", hook))
         program, *arguments = [word.format(folder=folder) for word in self.command.split()]
         with self.log.open("ab") as log:
             # Apache signals its whole process group when it stops.
@@ -75,7 +81,7 @@ class NginxSite(Site):
                 listen 127.0.0.1:{port};
                 root {root};
                 {lines}
-                location / {{ try_files $uri $uri/ =404; }}
+                location / {{ try_files $uri $uri/ =404; HOOK }}
             }}
         }}
     """

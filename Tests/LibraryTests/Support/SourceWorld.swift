@@ -147,11 +147,14 @@ final class SourceWorld: Sendable {
         func isDenied(_ file: FileID) -> Bool { false }
         func stands(_ file: FileID, at key: String) -> Bool { state.withLock { $0.files[key] == file } }
         func tie(_ file: FileID, to reading: OriginReading, of source: String) {}
+        func save(_ site: SourceSite?, of source: String) -> Bool { true }
         func hasHelpers() -> Bool { helpers.withLock(\.exist) }
         func helpers(with file: FileID) -> Int? { helpers.withLock { $0.copies[file] } }
         func needsHelp(withFileOf length: ByteCount) -> Bool { helpers.withLock(\.areNeeded) }
 
-        func post(_ file: IngestedFile, as row: SourceRow, of version: SourceVersion, from source: String) {
+        func post(
+            _ file: IngestedFile, as row: SourceRow, typed: String, of version: SourceVersion, from source: String
+        ) {
             state.withLock {
                 if let old = $0.files.updateValue(row.file, forKey: row.key), old != row.file { $0.ended.append(old) }
                 if row.terms.copies == nil { $0.withCopies.insert(row.file) }
@@ -175,6 +178,7 @@ final class SourceWorld: Sendable {
         let folder: PieceFolder
         let server: ServerInMemory
         var dataDirectory: String { folder.path }
+        let siteSecret = "secret"
 
         func bucket(_ settings: BucketSettings) -> Bucket {
             Bucket(settings, environment: [:]) { request, _, accepting, sink throws(HTTPClientError) in

@@ -181,7 +181,7 @@ struct WebClient: Sendable {
         return answer
     }
 
-    private static func request(_ method: String, _ url: String) -> HTTPClientRequest {
+    static func request(_ method: String, _ url: String) -> HTTPClientRequest {
         let fields = [
             ("User-Agent", "Potluck/\(PotluckVersion.version)"), ("CDN-Loop", loopMark), ("Via", "1.1 \(loopMark)"),
             ("Accept", "*/*"), ("Accept-Encoding", "identity"),

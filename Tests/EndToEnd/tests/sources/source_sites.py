@@ -3,7 +3,9 @@
 import http.client
 import os
 import signal
+import socketserver
 import statistics
+import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +16,7 @@ from urllib.parse import quote
 
 from harness import wget
 from harness.existing_sites import NginxSite, Site
-from harness.network import Plan, free_ports, until
+from harness.network import Node, Plan, free_ports, until
 from harness.origins import Origin, Resource
 from harness.releases import Release
 from harness.scenes import Part
@@ -51,12 +53,28 @@ def old_links(kind: type[Site], scene: Scene) -> None:
             scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
         scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
         if kind is NginxSite:
-            status = output("curl", "--silent", "--output", os.devnull, "--write-out", "%{http_code}", "--request", "GET", "--data", "a" * 2000,
-                            "--header", "Transfer-Encoding: chunked", f"{site.url}/files/{next(iter(files))}")  # fmt: skip
-            scene.figures.expect("  a download with a body, which nginx would store", status, "413")
+            head = output("curl", "--silent", "--output", os.devnull, "--dump-header", "-", "--request", "GET", "--data", "a" * 2000,
+                          "--header", "Transfer-Encoding: chunked", f"{site.url}/files/{next(iter(files))}")  # fmt: skip
+            scene.figures.expect("  the site keeps a download with a body, which nginx would store", (" 200 " in head, "Disposition" in head), (True, False))
         hanging(scene, site, files)
-    with Origin() as node, kind(root, node.port) as site:
+    with Origin() as node, kind(root, node.port) as site, socketserver.TCPServer(("127.0.0.1", 0), TakingAll) as questions:
+        threading.Thread(target=questions.serve_forever, daemon=True).start()
+        site.__exit__()
+        site.start(site.lines(node.port, False).replace(f"scgi_pass 127.0.0.1:{node.port}", f"scgi_pass 127.0.0.1:{questions.server_address[1]}"))
         with_mock_node(scene, site, node, root, files)
+        questions.shutdown()
+
+
+class TakingAll(socketserver.BaseRequestHandler):
+    """Answers the questions of nginx for a mock node."""
+
+    def handle(self) -> None:
+        self.request.recv(1 << 16)
+        self.request.sendall(b"HTTP/1.1 204 No Content\r\nX-Accel-Redirect: @potluck\r\n\r\n")
+
+
+def secret(node: Node) -> str:
+    return node.ask("source", "list")[0]["siteSecret"]
 
 
 def by_size(kind: type[Site], scene: Scene) -> None:
@@ -92,7 +110,7 @@ def programs(kind: type[Site], scene: Scene) -> None:
         # Apache cannot tell this one from a file.
         del made["app/a.pdf"]
         passing = {
-            "nginx": f"location /files/app/ {{ proxy_pass {app.url[:-1]}; }}",
+            "nginx": f"location /files/app/ {{ proxy_pass {app.url[:-1]}; HOOK }}",
             "apache": f"ProxyPass /files/app/ {app.url}files/app/",
             "caddy": f"reverse_proxy /files/app/* {app.url[:-1]}",
         }
@@ -100,7 +118,7 @@ def programs(kind: type[Site], scene: Scene) -> None:
         with kind(root, scene.node.port, printed=scene.node.succeed("web-server", kind.name, "--old-links") + "\n" + passing[kind.name]) as site:
             expect(f"{kind.name}: an application's answers from", senders(scene, site, made), {"site": len(made)})
     with kind(root, free_ports(1)[0]) as site:
-        expect("  the query without the node", scene.get(f"{site.url}/files/a.zip?key=a%2Bb").url.partition("&")[2], "key=a%2Bb")
+        expect("  the query without the node", scene.get(f"{site.url}/files/a.zip?key=a%2Bb").url[-9:], "key=a%2Bb")
 
 
 def earlier_lines(scene: Scene) -> None:
@@ -111,6 +129,11 @@ def earlier_lines(scene: Scene) -> None:
     printed = output(Release.V0_4.program(), "web-server", "nginx", "--old-links", "--data", str(scene.node.data))
     with NginxSite(root, scene.node.port, printed=printed) as site:
         scene.figures.expect("the lines of version 0.4.0: files from", senders(scene, site, files), {"node": 1, "site": 1})
+    files["a.jar"] = write(root / "files/a.jar", LARGE)
+    printed = output(Release.V0_5.program(), "web-server", "nginx", "--old-links", "--data", str(scene.node.data))
+    with NginxSite(root, scene.node.port, printed=printed) as site:
+        scene.figures.expect("those of version 0.5.0", senders(scene, site, files), {"node": 1, "site": 1})
+    until(TIMEOUT, lambda: "print them again" in str(scene.node.troubles("sources")), "`status` asks for new lines")
 
 
 def own_locations(scene: Scene) -> None:
@@ -121,9 +144,9 @@ def own_locations(scene: Scene) -> None:
     private |= {f"{name}/a.png": write(root / f"files/{name}/a.png", SMALL) for name in ("members", "paid")}
     small = {"a.png?key=right": write(root / "elsewhere/a.png", SMALL)}
     locations = f"""
-        location /files/ {{ alias {root}/elsewhere/; }}
-        location /files/members/ {{ if ($arg_key != right) {{ return 403; }} }}
-        location ^~ /files/paid/ {{ internal; }}
+        location /files/ {{ alias {root}/elsewhere/; HOOK }}
+        location /files/members/ {{ if ($arg_key != right) {{ return 403; }} HOOK }}
+        location ^~ /files/paid/ {{ internal; HOOK }}
     """
     scene.add("downloads", scene.node.url + "/files/")
     printed = scene.node.succeed("web-server", "nginx", "--old-links", "downloads=/files")
@@ -146,7 +169,7 @@ def protected_folder(scene: Scene) -> None:
     rules = {"paid": "internal;", "denied": "deny all;", "members": "auth_basic a; auth_basic_user_file /dev/null;", "own": "if ($http_referer) { return 403; }"}
     files = {name: {f"{name}/{size}.png": write(root / f"files/{name}/{size}.png", size) for size in (SMALL, LARGE)} for name in rules}
     scene.add("downloads", root / "files")
-    lines = scene.node.succeed("web-server", "nginx", "--old-links") + "".join(f"\nlocation /files/{name}/ {{ {rule} }}" for name, rule in rules.items())
+    lines = scene.node.succeed("web-server", "nginx", "--old-links") + "".join(f"\nlocation /files/{name}/ {{ {rule} HOOK }}" for name, rule in rules.items())
     with NginxSite(root, scene.node.port, printed=lines) as site:
         found = [senders(scene, site, each) for each in files.values()]
         expect("internal, denied, with a password, open", found, [{404: 2}, {403: 2}, {401: 2}, {"site": 1, "node": 1}])
@@ -177,10 +200,10 @@ def spent(kind: type[Site], scene: Scene) -> None:
         node.succeed("allowance", "--provider-shows", "100MB")
         until(TIMEOUT, lambda: not answers(Visitor(node, {"X-Forwarded-For": "192.0.2.1"})), "readers get no answer")
         for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
-            with kind(root, node.port, is_unlimited) as site:
+            with kind(root, node.port, is_unlimited, secret=secret(node)) as site:
                 expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
         small = {name: write(root / "files" / name, SMALL) for name in ("a.png", "a.json")}
-        with kind(root, node.port) as site:
+        with kind(root, node.port, secret=secret(node)) as site:
             node.succeed("source", "add", "downloads", f"{site.url}/files/")
             expect("  with a URL source", (senders(scene, site, small), senders(scene, site, files)), ({"site": 2}, {503: 1}))
         owner = Visitor(node).enter(welcome)
@@ -189,7 +212,7 @@ def spent(kind: type[Site], scene: Scene) -> None:
 
 
 def resuming(kind: type[Site], scene: Scene) -> None:
-    """The node dies under wget, which then meets the site's redirect."""
+    """The node dies under wget, which then meets the site's redirect. nginx needs none."""
     root, expect = scene.folder.folder("resuming"), scene.figures.expect
     content = write(root / "files/film.mp4", wget.length_behind_proxy())
     for folder in root.parent, root, root / "files":
@@ -200,7 +223,8 @@ def resuming(kind: type[Site], scene: Scene) -> None:
         site = stack.enter_context(kind(root, node.port, printed=node.succeed("web-server", kind.name, "--old-links")))
         downloads = [stack.enter_context(wget.HeldWget(f"{site.url}/files/film.mp4", root.parent, *way)) for way in wget.WAYS]
         node.kill()
-        expect(f"{kind.name}: wget, with a named file, and with --continue", wget.outcomes(downloads, content), ["failed", "failed", "right"])
+        plain = "right" if kind is NginxSite else "failed"
+        expect(f"{kind.name}: wget, with a named file, and with --continue", wget.outcomes(downloads, content), [plain, plain, "right"])
         expect("  the first again with --continue", downloads[0].again(content, "--continue"), "right")
 
 
@@ -232,7 +256,11 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     expect("  other files and own fetches; requests to the node", (found, node.requests), ({"right"}, []))
     node.files = {"downloads/film.mp4": Resource(b"", {"Location": node.url + "copy"}, 302), "copy": Resource(b"copy")}
     node.heads["downloads/film.mp4"] = Resource()
-    reading = scene.get(link + "?key=1", Cookie="a=b", Authorization="Basic YTpi", Forwarded="for=192.0.2.1")
+    password = {"Authorization": "Basic YTpi"}
+    if site.name == "nginx":
+        expect("  a reader with a password stays", scene.get(link, **password).outcome(film), "right")
+        password = {}
+    reading = scene.get(link + "?key=1", Cookie="a=b", Forwarded="for=192.0.2.1", **password)
     expect("  the node's redirect", reading.outcome(b"copy"), "right")
     fields = next(request.fields for request in node.requests if request.method == "GET")
     expect("  private fields", [name for name in ("Cookie", "Authorization", "Forwarded") if name in fields], [])
@@ -248,7 +276,7 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     node.stop()
     expect("  the node is down: files from", senders(scene, site, files), {"site": len(files)})
     # aria2 takes a query alone for that of the folder.
-    expect("    the redirect names the file", output("curl", "--silent", "--head", link).count("/files/film.mp4?direct"), 1)
+    expect("    the redirect names the file", output("curl", "--silent", "--head", link).count("/files/film.mp4?direct"), int(site.name != "nginx"))
     reading = scene.get(link + "?v=1", Range="bytes=5-9")
     expect("    a range", (reading.status, reading.outcome(film[5:10])), (206, "right"))
     expect("    a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
@@ -267,7 +295,8 @@ def delay(scene: Scene) -> None:
         scene.get(f"{site.url}/files/{name}")
         return time.perf_counter() - began
 
-    with NginxSite(root, scene.node.port) as site, NginxSite(root, scene.node.port, printed="#") as plain:
+    scene.add("downloads", root / "files")
+    with NginxSite(root, scene.node.port, secret=secret(scene.node)) as site, NginxSite(root, scene.node.port, printed="#") as plain:
         for title, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
             scene.add("downloads", place)
             for kind, names in kinds.items():
@@ -281,7 +310,7 @@ def crowds(scene: Scene) -> None:
     files = {name: write(root / "files" / name, length) for name in ("gradual.zip", "sudden.zip")}
     scene.add("downloads", root / "files")
     figures.note(f"{READERS} readers of {length:,} bytes; the site is nearest for {NEAREST}")
-    with NginxSite(root, scene.node.port) as site:
+    with NginxSite(root, scene.node.port, secret=secret(scene.node)) as site:
 
         def holder(name: str, country: str) -> object:
             return scene.network.at(scene.get(f"{site.url}/files/{name}", country).url)

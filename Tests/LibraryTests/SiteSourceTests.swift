@@ -1,0 +1,77 @@
+import Claims
+import Edge
+import Primitives
+import Synchronization
+import Testing
+import Transport
+
+@testable import Library
+
+@Suite("A source behind its site") struct SiteSourceTests {
+    private static let key = "blog/a.zip"
+    private let world: SourceWorld
+    private let id: FileID
+
+    init() throws {
+        world = try SourceWorld(.website)
+        id = try world.write(sample(Int(OldLink.leastLength.bytes)), to: "a.zip", age: 9000)
+    }
+
+    private func isTaken(from reader: String, cookie: String? = nil, at host: String = "blog.example") async throws
+        -> Bool
+    {
+        var request = SiteRequest()
+        (request.host, request.name, request.folder) = ("https://\(host):443", "blog.example", "/files")
+        (request.target, request.reader) = ("/files/a.zip", IPAddress(reader))
+        request.fields = cookie.map { [HeaderField(name: "cookie", value: $0)] } ?? []
+        return try await world.paths.takes(request, for: SourcePaths.Wish(key: Self.key, wantsBytes: false))
+    }
+
+    private func publish() async throws {
+        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader)) }
+        #expect(try await world.read("a.zip") == id && world.posted == [Self.key: id])
+    }
+
+    private func answer(with status: Int, fields: [String: String?] = [:]) {
+        world.server.state.withLock { ($0.files["a.zip"]!.status, $0.files["a.zip"]!.fields) = (status, fields) }
+    }
+
+    @Test func `posts a file only when strangers of two networks have passed the site's rules`() async throws {
+        for (reader, cookie) in [("192.168.1.5", nil), ("91.1.1.1", nil), ("91.1.1.2", nil), ("91.1.3.1", "a=b")] {
+            #expect(try await isTaken(from: reader, cookie: cookie))
+            let file = try await world.find("a.zip")
+            #expect(try await SourceWorld.id(of: world.take(nil, of: file)) == id && file.isBound)
+            #expect(await !world.paths.admits(SourcePaths.Wish(key: Self.key)) && world.posted == [:])
+        }
+        try await publish()
+        #expect(await world.paths.admits(SourcePaths.Wish(key: Self.key)))
+    }
+
+    @Test func `ends a file that the site has closed within an hour, but not while the site fails`() async throws {
+        try await publish()
+        answer(with: 503)
+        await world.maintain(after: .seconds(3500))
+        #expect(world.posted == [Self.key: id])
+        answer(with: 401)
+        await world.maintain(after: .seconds(20))
+        #expect(await !world.paths.isOpen(Self.key) && world.posted == [:])
+    }
+
+    @Test func `ends it soon after a reload`() async throws {
+        try await publish()
+        world.server.state.withLock {
+            $0.files["https://blog.example:443/.potluck"] = .init(
+                bytes: [], modified: 0, fields: ["Potluck-Worker": "7"])
+        }
+        answer(with: 403)
+        await world.maintain(after: .seconds(20))
+        #expect(world.posted == [:])
+    }
+
+    @Test func `lets no reader end a file by naming another host`() async throws {
+        try await publish()
+        answer(with: 404)
+        #expect(try await !isTaken(from: "91.1.1.1", at: "other.example") && world.posted == [Self.key: id])
+        #expect(await world.paths.site?.link(to: "blog/b.zip") == "https://blog.example/files/b.zip")
+    }
+}
