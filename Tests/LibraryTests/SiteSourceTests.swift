@@ -32,8 +32,8 @@ import Transport
         #expect(try await world.read("a.zip") == id && world.posted == [Self.key: id])
     }
 
-    private func answer(with status: Int, fields: [String: String?] = [:]) {
-        world.server.state.withLock { ($0.files["a.zip"]!.status, $0.files["a.zip"]!.fields) = (status, fields) }
+    private func answer(with status: Int) {
+        world.server.state.withLock { $0.files["a.zip"]?.status = status }
     }
 
     @Test func `posts a file only when strangers of two networks have passed the site's rules`() async throws {

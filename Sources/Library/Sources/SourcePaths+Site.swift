@@ -44,14 +44,18 @@ extension SourcePaths {
     /// Whether this node can send exactly what the site would. Large files are taken, and any file shows that the source has a site.
     func takes(_ request: SiteRequest, for wish: Wish) async throws -> Bool {
         let (key, asked, sender) = (wish.key, SourceSite(request, at: place), try await senderBySize(for: wish))
-        guard sender == .node || sender == .site && site == nil else { return false }
+        if sender == .site, site == nil, mayAsk {
+            watch.askedAt = clock.now()
+            await check(key, at: asked)
+        }
+        guard sender == .node else { return false }
         let (fields, known) = (SourceSite.telling(request.fields), paths[key]?.atSite ?? AtSite())
         let reader = [AnyHashable(request.target), fields].hashValue
         let isFresh = known.site == asked && known.checkedAt.map { clock.now() - $0 < Self.memory.time } == true
         let isKnown = isFresh && known.readers.contains(reader)
         async let answer = isKnown ? nil : asked.ask(for: request.target, with: fields, by: pieces.host)
         if !isFresh { await check(key, at: asked) }
-        guard sender == .node, paths[key]?.atSite.site == asked, let view = paths[key]?.atSite.view,
+        guard paths[key]?.atSite.site == asked, let view = paths[key]?.atSite.view,
             view.shows(paths[key])
         else { return false }
         if !isKnown {
@@ -96,6 +100,8 @@ extension SourcePaths {
 
     // MARK: Asking the site
 
+    private var mayAsk: Bool { watch.askedAt.map { clock.now() - $0 >= Self.watchInterval } ?? true }
+
     /// Finds out what a stranger gets. Returns false if the site has not told.
     @discardableResult
     private func check(_ key: String, at asked: SourceSite) async -> Bool {
@@ -131,7 +137,7 @@ extension SourcePaths {
 
     /// A refused request never reaches the node, so it asks for the open files itself: after each reload, and once an hour.
     func followSite() async {
-        guard let site, watch.askedAt.map({ clock.now() - $0 >= Self.watchInterval }) ?? true,
+        guard let site, mayAsk,
             paths.values.contains(where: \.isOpen)
         else { return }
         if watch.workers.count > Self.workerLimit { watch.workers = [] }
