@@ -67,6 +67,7 @@ public enum AdminAPI {
         public static let tokens = "/v1/tokens"
         public static let sources = "/v1/sources"
         public static let purges = "/v1/purges"
+        public static let siteChecks = "/v1/site-checks"
         public static let secrets = "/v1/secrets"
         public static let imports = "/v1/imports"
         /// Takes a `TreeChange`.

@@ -36,7 +36,7 @@ extension AdminAPI {
         Path.fileSearch: .harmless, Path.reports: .harmless, Path.restart: .harmless, Path.testNotifications: .harmless,
         Path.takeovers: .harmless, Path.otherRecords: .harmless, Path.recoveryKey: .harmless,
         Path.recoveryChecks: .harmless,
-        Path.used: .harmless, Path.purges: .harmless, Path.linkChecks: .harmless,
+        Path.used: .harmless, Path.purges: .harmless, Path.linkChecks: .harmless, Path.siteChecks: .harmless,
 
         Path.invites: .refused, Path.network: .refused, Path.requests: .refused, Path.ownRequest: .refused,
         Path.supporters: .refused, Path.ownSupport: .refused, Path.moves: .refused, Path.charter: .refused,

@@ -106,7 +106,7 @@ private final class Owner: WebsiteBackend, PathBackend, DownloadObserver, Suppor
 
     func hasPaths(below segment: String) -> Bool { segment == "tree" }
     func file(at request: PathRequest) -> PathFile? { PathFile(.posted(id), modified: 1_600_000_000, account: "tree") }
-    func takes(_ request: SiteRequest) -> Bool { fatalError("No site asks.") }
+    func choose(for request: SiteRequest) -> SiteChoice { fatalError("No site asks.") }
     func sender(of request: PathRequest) -> SiteAnswer { fatalError("No site asks.") }
     func compressed(_ file: RoutingFile, at path: PathFile?) -> CompressedFile? { nil }
     func isOfMember(_ segment: String, at head: HTTPRequestHead) -> Bool { false }

@@ -15,6 +15,14 @@ import Transport
     init() throws {
         world = try SourceWorld(.website)
         id = try world.write(sample(Int(OldLink.leastLength.bytes)), to: "a.zip", age: 9000)
+        for host in ["blog.example", "other.example"] { reload(host, as: "1") }
+    }
+
+    private func reload(_ host: String, as worker: String?) {
+        world.server.state.withLock {
+            $0.files["https://\(host):443/.potluck"] = .init(
+                bytes: [0], modified: 0, fields: ["Potluck-Worker": worker], status: worker == nil ? 0 : 200)
+        }
     }
 
     private func isTaken(from reader: String, cookie: String? = nil, at host: String = "blog.example") async throws
@@ -24,7 +32,8 @@ import Transport
         (request.host, request.name, request.folder) = ("https://\(host):443", "blog.example", "/files")
         (request.target, request.reader) = ("/files/a.zip", IPAddress(reader))
         request.fields = cookie.map { [HeaderField(name: "cookie", value: $0)] } ?? []
-        return try await world.paths.takes(request, for: SourcePaths.Wish(key: Self.key, wantsBytes: false))
+        return try await world.paths.outcome(of: request, for: SourcePaths.Wish(key: Self.key, wantsBytes: false))
+            == .taken
     }
 
     private func publish() async throws {
@@ -47,10 +56,13 @@ import Transport
         #expect(await world.paths.admits(SourcePaths.Wish(key: Self.key)))
     }
 
-    @Test func `ends a file that the site has closed within an hour, but not while the site fails`() async throws {
+    @Test func `ends a file that the site has closed within an hour, but not while its web server is down`()
+        async throws
+    {
         try await publish()
         answer(with: 503)
-        await world.maintain(after: .seconds(3500))
+        reload("blog.example", as: nil)
+        for pause in [3400, 20, 20] { await world.maintain(after: .seconds(pause)) }
         #expect(world.posted == [Self.key: id])
         answer(with: 401)
         await world.maintain(after: .seconds(20))
@@ -59,19 +71,35 @@ import Transport
 
     @Test func `ends it soon after a reload`() async throws {
         try await publish()
-        world.server.state.withLock {
-            $0.files["https://blog.example:443/.potluck"] = .init(
-                bytes: [], modified: 0, fields: ["Potluck-Worker": "7"])
-        }
+        await world.maintain(after: .seconds(20))
+        reload("blog.example", as: "2")
         answer(with: 403)
         await world.maintain(after: .seconds(20))
         #expect(world.posted == [:])
+    }
+
+    @Test func `ends it if a running web server gives no answer for it twice`() async throws {
+        try await publish()
+        answer(with: 0)
+        await world.maintain(after: .seconds(20))
+        #expect(world.posted == [Self.key: id])
+        await world.maintain(after: .seconds(20))
+        #expect(world.posted == [:])
+    }
+
+    @Test func `sends readers only to a host that the site has named, or that belongs to the node's`() {
+        let links = ["anna.example", "www.anna.example", "eve.anna.example", "eve.example"].map { host in
+            var request = SiteRequest()
+            request.host = "https://\(host):443"
+            return SourceSite(request, at: "").link(to: Self.key, beside: "files.anna.example")
+        }
+        #expect(links == ["https://anna.example/a.zip", "https://www.anna.example/a.zip", nil, nil])
     }
 
     @Test func `lets no reader end a file by naming another host`() async throws {
         try await publish()
         answer(with: 404)
         #expect(try await !isTaken(from: "91.1.1.1", at: "other.example") && world.posted == [Self.key: id])
-        #expect(await world.paths.site?.link(to: "blog/b.zip") == "https://blog.example/files/b.zip")
+        #expect(await world.paths.site?.link(to: "blog/b.zip", beside: "") == "https://blog.example/files/b.zip")
     }
 }

@@ -50,7 +50,7 @@ import Testing
         let lines = server.lines(for: [.init(folder: "", source: "site")], node: "a:1", secret: "s")
         #expect(lines.contains("(\(OldLink.siteEndings.joined(separator: "|")))$"))
         let questions: [WebServer: String] = [
-            .apache: "-ge \(OldLink.leastLength.bytes) ", .caddy: "Potluck-Site ask", .nginx: "POTLUCK_SECRET s;",
+            .apache: "-ge \(OldLink.leastLength.bytes) ", .caddy: "Potluck-Site s\n", .nginx: "POTLUCK_SECRET s;",
         ]
         #expect(questions[server].map(lines.contains) == true)
     }
@@ -58,7 +58,7 @@ import Testing
     @Test func `a folder and a source may have the names of each other's examples`() {
         let lines = WebServer.caddy.lines(
             for: [.init(folder: "/downloads/1.0", source: "files")], node: "a:1", secret: "s")
-        #expect(lines.contains(#"uri path_regexp ^/downloads/1\.0/ /files/"#))
+        #expect(lines.contains(#"~^/downloads/1\.0(/[^?]*) /files${1}"#))
     }
 
     @Test(arguments: ["/a b", "/a;", "/a\"", "/$a", "/a\n", "/ä", "a", "/a/"])

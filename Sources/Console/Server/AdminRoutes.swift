@@ -142,6 +142,7 @@ struct AdminRoutes: Sendable {
             get(AdminAPI.Path.sources) { try await accounts.sources() }
             accept(AdminAPI.Path.sources) { try await accounts.perform($0 as SourceRequest) }
             accept(AdminAPI.Path.purges) { try await accounts.purge($0 as PurgeRequest) }
+            accept(AdminAPI.Path.siteChecks) { try await accounts.check($0 as SiteCheckRequest) }
             get(AdminAPI.Path.secrets) { try await accounts.secrets() }
             accept(AdminAPI.Path.secrets) { try await accounts.perform($0 as SecretsRequest) }
             add(accounts, to: router)

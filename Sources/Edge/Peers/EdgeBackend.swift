@@ -65,6 +65,7 @@ public protocol MoveBackend: Sendable {
 /// Tries the URLs of members that ask for it.
 public protocol LinkCheckBackend: Sendable {
     func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer
+    func perform(_ check: SiteCheck, for member: NodeID) async throws(HTTPError) -> SiteCheck.Answer
 }
 
 /// Audits the supporters and mirrors of members that ask for it.

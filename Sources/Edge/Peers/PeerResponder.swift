@@ -70,7 +70,11 @@ struct PeerResponder {
         case .torrent: return PeerResponse(body: try await known(services.torrents).status(of: read()).wireBytes)
         case .buckets: return PeerResponse(body: try known(services.buckets).answer(proofs: bytes, of: signer))
         case .linkCheck:
-            return PeerResponse(body: try await known(services.linkChecks).perform(read(), for: signer).wireBytes)
+            return PeerResponse(
+                body: try await known(services.linkChecks).perform(read() as LinkCheck, for: signer).wireBytes)
+        case .siteCheck:
+            return PeerResponse(
+                body: try await known(services.linkChecks).perform(read() as SiteCheck, for: signer).wireBytes)
         case .wholeAudit:
             return PeerResponse(body: try known(services.wholeAudits).progress(of: read(), for: signer).wireBytes)
         case .index, .vault:

@@ -21,6 +21,8 @@ struct CurrentRequest {
     var mirrors: RequestMirrors?
     /// How often the reader has waited for a holder.
     var waits = 0
+    /// Whether the node has decided to answer in an existing site's place.
+    var isTakenFromSite = false
     /// Whether the response costs nothing.
     var isUnpaid = false
 }

@@ -55,7 +55,7 @@ public struct TrustedProxies: Sendable {
         return isAssumed && client != peer ? client.sitePrefix.named(by: peer) : client.sitePrefix
     }
 
-    static func isLocal(_ address: IPAddress) -> Bool {
+    public static func isLocal(_ address: IPAddress) -> Bool {
         address.isPrivate && localNetworks.contains { $0.contains(address) }
     }
 

@@ -52,9 +52,15 @@ extension ByteBuffer {
     ///   - parts: set if the body has several ranges.
     mutating func writeFields(of request: FileRequest, isNamed: Bool, parts: RangeParts? = nil) {
         let (file, path) = (request.file, request.resource.path)
-        writeContent(
-            ContentHeaders(of: request.resource), type: parts?.mediaType,
-            disposition: isNamed ? path?.fields["Content-Disposition"] : "attachment")
+        if let path, path.siteFields != nil, let type = parts?.mediaType ?? path.mediaType {
+            // At its own host, the site decides what browsers do with the file.
+            write(field: ("Content-Type", type))
+            write(field: ("Content-Disposition", path.fields["Content-Disposition"] ?? "inline"))
+        } else {
+            writeContent(
+                ContentHeaders(of: request.resource), type: parts?.mediaType,
+                disposition: isNamed ? path?.fields["Content-Disposition"] : "attachment")
+        }
         let isCompressed = request.compressed != nil
         writeStaticString(isCompressed ? "Content-Encoding: gzip\r\n" : "Accept-Ranges: bytes\r\n")
         if parts == nil, case .part(let part, _) = request.range {

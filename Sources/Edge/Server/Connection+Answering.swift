@@ -58,6 +58,10 @@ extension Connection {
     /// A request for a file passes these phases, each of which may answer it: `answer` finds its target, `answerFile` the file,
     /// `answer(_:asksForPage:)` what is wanted of that, `answerBytes` checks its conditions, and `serveReader` performs the verdict.
     func answer() {
+        if head.has("potluck-host"), !current.isTakenFromSite, isOnThisMachine {
+            head.takePathFromCaddy()
+            return answer(SiteRequest(head, from: client))
+        }
         guard isWelcome() else {
             head.keepsAlive = false
             return askToRetry(

@@ -2,6 +2,7 @@ import Catalogue
 import Primitives
 import Routing
 import Serving
+import Transport
 
 // Sends the files of trees and sources at their paths, or redirects their readers to other holders.
 extension Connection {
@@ -67,7 +68,10 @@ extension Connection {
             case .success(var file?):
                 // The links in an index are relative to its folder.
                 file.isBound = file.isBound || isFolder
-                connection.answer(file, named: Array(name.utf8))
+                // Caddy has set some fields already, and browsers refuse those of CORS if they come twice.
+                file.siteFields?.removeAll { connection.head.value(of: "potluck-has-" + $0.name)?.isEmpty == false }
+                let asked = file.siteFields == nil ? name : connection.head.nameAtSite ?? name
+                connection.answer(file, named: Array(asked.utf8))
             case .success(nil): connection.pass(to: website, segments: segments)
             case .failure(let error): connection.refuse(error)
             }

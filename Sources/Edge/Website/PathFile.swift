@@ -18,19 +18,12 @@ public struct PathRequest: Sendable {
 
 extension PathRequest {
     /// A look-up by this machine, which wants no bytes.
-    public init(at segments: [String]) {
+    public init(lookingUp request: SiteRequest) {
         var head = HTTPRequestHead()
         head.method = .head
-        // nginx writes reserved characters as they are when it hands the request over.
-        let path = segments.flatMap {
-            ["/"]
-                + $0.unicodeScalars.map {
-                    "%?#".unicodeScalars.contains($0) ? PercentEncoding.encode("\($0)") : "\($0)"
-                }
-        }
         self.init(
-            segments: segments, encodedPath: path.joined(), head: head,
-            client: .v4(0x7F00_0001), connection: 0)
+            segments: request.segments, encodedPath: request.encodedPath, head: head, client: .v4(0x7F00_0001),
+            connection: 0)
     }
 }
 
@@ -41,8 +34,7 @@ public protocol PathBackend: Sendable {
     /// Nil if the website has to answer, for example for a folder.
     func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
     func sender(of request: PathRequest) async -> SiteAnswer
-    /// Whether this node answers in the site's place.
-    func takes(_ request: SiteRequest) async -> Bool
+    func choose(for request: SiteRequest) async -> SiteChoice
     /// Nil if it would save little, or take long.
     func compressed(_ file: RoutingFile, at path: PathFile?) async -> CompressedFile?
     /// Whether a request for this account or source has to be answered by a member's index. Called on the event loop.
@@ -73,7 +65,7 @@ public struct PathFile: Sendable {
 
     public let content: Content
     /// Since when the path leads to this content, in seconds since 1970.
-    public let modified: Int64
+    public var modified: Int64
     /// The account that pays; nil for a source.
     public let account: String?
     /// Nil for a posted file.

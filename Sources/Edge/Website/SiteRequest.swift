@@ -6,11 +6,15 @@ public import Transport
 public struct SiteRequest: Sendable {
     /// Shows that it comes from the printed lines.
     public var secret = ""
+    /// Whether it has come in the format SCGI. Only the web server itself can send that.
+    public private(set) var isFromNginx = false
     /// Decoded; the first is the source.
     public var segments: [String] = []
+    /// As it is written in the request that the node then answers.
+    public var encodedPath = ""
     /// The scheme, host and port that the reader has asked.
     public var host = ""
-    /// The name that the web server's configuration gives the site. Unlike `host`, it is not the reader's choice.
+    /// The name that the web server's configuration gives the site. Unlike `host`, it is not the reader's choice. Only nginx tells it.
     public var name = ""
     /// Where the source's files are in the site's links.
     public var folder = ""
@@ -45,6 +49,25 @@ public struct SiteRequest: Sendable {
         .map { String(decoding: $0, as: UTF8.self) }[...]
         bytes.moveReaderIndex(forwardBy: digits.count + length + 2)
         while let name = words.popFirst(), let value = words.popFirst() { set(name, to: value) }
+        isFromNginx = true
+        // nginx writes reserved characters as they are when it hands the request over.
+        encodedPath = segments.flatMap {
+            ["/"]
+                + $0.unicodeScalars.map {
+                    "%?#".unicodeScalars.contains($0) ? PercentEncoding.encode("\($0)") : "\($0)"
+                }
+        }.joined()
+    }
+
+    /// Apache and Caddy send the reader's own request, for the source's path and with further fields.
+    init(_ head: HTTPRequestHead, from client: IPAddress) {
+        let segments = (try? head.segments()) ?? []
+        (self.segments, encodedPath, reader, target) = (segments, head.pathText, client, head.siteTarget ?? "")
+        (secret, host) = (head.value(of: "potluck-site") ?? "", head.value(of: "potluck-host") ?? "")
+        server = head.value(of: "potluck-server").flatMap { IPAddress($0) }
+        folder = target.prefix { $0 != "?" }.split(separator: "/").dropLast(max(0, segments.count - 1)).map { "/" + $0 }
+            .joined()
+        fields = head.fields.map { HeaderField(name: head.text($0.name).lowercased(), value: head.text($0.value)) }
     }
 
     private mutating func set(_ variable: String, to value: String) {
@@ -64,16 +87,53 @@ public struct SiteRequest: Sendable {
     }
 }
 
+/// What a node does with a `SiteRequest`.
+public enum SiteChoice: Sendable {
+    case takes, leaves
+    /// It lacks the secret, so anybody may have sent it.
+    case distrusts
+}
+
+extension HTTPRequestHead {
+    /// The path and query that the reader has asked of the site. Apache gives the whole first line.
+    var siteTarget: String? {
+        value(of: "potluck-target")?.split(separator: " ").first { $0.hasPrefix("/") }.map(String.init)
+    }
+
+    /// Versions of Caddy differ in how they encode a rewritten path, so it comes in a field.
+    mutating func takePathFromCaddy() {
+        guard let path = value(of: "potluck-path") else { return }
+        var head = self
+        let rewritten = Array("\(methodText) \(path) HTTP/1.1".utf8) + bytes[firstLine.endIndex...]
+        guard rewritten.withUnsafeBytes({ (try? head.parse($0)) != nil }) else { return }
+        head.traits = traits
+        self = head
+    }
+
+    /// The name in that path, which a rule of the site may have rewritten since.
+    var nameAtSite: String? {
+        siteTarget?.prefix { $0 != "?" }.split(separator: "/").last.flatMap { PercentEncoding.decode($0) }
+    }
+}
+
 extension Connection {
-    /// Names the location in the printed lines at which nginx goes on. All else would reach the reader.
     func answer(_ request: SiteRequest) {
         ask(isOftenAtHand: true) { [paths = services.paths] in
-            await paths?.takes(request) == true
-        } then: { connection, isTaken in
-            connection.waivePageCost()
-            connection.respond(bare: .noContent) {
-                $0.write(field: "X-Accel-Redirect: ", isTaken ? "@potluck" : "@without_potluck")
+            await paths?.choose(for: request) ?? .distrusts
+        } then: { connection, choice in
+            if request.isFromNginx {
+                connection.waivePageCost()
+                // nginx goes on at this location. All else would reach the reader.
+                return connection.respond(bare: .noContent) {
+                    $0.write(field: "X-Accel-Redirect: ", choice == .takes ? "@potluck" : "@without_potluck")
+                }
             }
+            guard choice != .takes else {
+                connection.current.isTakenFromSite = true
+                return connection.answer()
+            }
+            if choice == .leaves { connection.waivePageCost() }
+            connection.respond(bare: .forbidden, contentLength: 0) { _ in }
         }
     }
 }

@@ -123,7 +123,7 @@ final class SecretSurvey: Sendable {
             exposed += (try? await origin.secrets(among: open)) ?? []
         }
         exposed = Set(exposed).sorted()
-        try library.sources.host.report(secrets: ExposedSecrets.sentence(about: exposed))
+        try await library.sources.host.report(secrets: ExposedSecrets.sentence(about: exposed))
         return exposed
     }
 

@@ -3,22 +3,31 @@ public import Edge
 import Operations
 import Primitives
 import Storage
+import Synchronization
 
 extension Library {
-    public func takes(_ request: SiteRequest) async -> Bool {
-        guard request.segments.count > 1, let source = sources.settings[request.segments[0]],
-            let paths = try? await sources.paths(of: request.segments[0])
-        else { return false }
-        guard paths.isSiteSecret(request.secret) else {
-            await paths.noteOutdatedLines()
-            return false
+    public func choose(for request: SiteRequest) async -> SiteChoice {
+        let outcome = await outcome(of: request)
+        if let mark = request.checkMark {
+            sources.checks.withLock { if $0[mark] != nil { $0[mark] = .some((outcome, request.reader)) } }
         }
+        return outcome == .taken ? .takes : outcome == .wrongSecret ? .distrusts : .leaves
+    }
+
+    private func outcome(of request: SiteRequest) async -> SiteOutcome {
+        let name = request.segments.first ?? ""
+        let paths = try? await sources.paths(of: name)
+        guard sources.isSiteSecret(request.secret) else {
+            if request.isFromNginx { await paths?.noteOutdatedLines() }
+            return .wrongSecret
+        }
+        guard request.segments.count > 1, let source = sources.settings[name], let paths else { return .missing }
         do {
-            var wish = try wish(for: PathRequest(at: request.segments), in: source, mustBePosted: false)
+            var wish = try wish(for: PathRequest(lookingUp: request), in: source, mustBePosted: false)
             (wish.isFromReader, wish.admit) = (false, { .zero })
-            return try await paths.takes(request, for: wish)
+            return try await paths.outcome(of: request, for: wish)
         } catch {
-            return Self.refuses(request.segments, after: error)
+            return Self.refuses(request.segments, after: error) ? .taken : .missing
         }
     }
 
@@ -33,10 +42,10 @@ extension Library {
             let key = try? wish(for: request, in: source, mustBePosted: false).key,
             let paths = try? await sources.paths(of: request.segments[0]), await !paths.isOpen(key)
         else { return nil }
-        return await paths.site?.link(to: key)
+        return await paths.site?.link(to: key, beside: request.head.hostName ?? "")
     }
 
-    /// For the lines of Apache and Caddy, and for those that version 0.5.0 has printed.
+    /// For the lines that version 0.5.0 has printed.
     public func sender(of request: PathRequest) async -> SiteAnswer {
         guard request.segments.count > 1, let source = sources.settings[request.segments[0]] else { return .unknown }
         let isChecked = request.head.value(of: "potluck-checked") != "no"
@@ -45,8 +54,7 @@ extension Library {
             // All the site's readers ask through one address, and the site would have answered each of them itself.
             (wish.isFromReader, wish.admit) = (false, { .zero })
             let paths = try await sources.paths(of: request.segments[0])
-            // Only nginx sends this field.
-            if request.head.value(of: "potluck-checked") != nil { await paths.noteOutdatedLines() }
+            await paths.noteOutdatedLines()
             return try await paths.sender(for: wish, isChecked: isChecked)
         } catch {
             guard Self.refuses(request.segments, after: error) else { return .unknown }

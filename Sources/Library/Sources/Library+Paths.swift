@@ -49,7 +49,10 @@ extension Library: PathBackend {
         guard let source = sources.settings[name] else { return try await file(inTreeAt: request) }
         var wish = try wish(for: request, in: source, mustBePosted: mustBePosted)
         let paths = try await sources.paths(of: name)
-        wish.isFromSite = request.head.value(of: "potluck-site").map(paths.isSiteSecret) == true && !mustBePosted
+        let claim = request.head.value(of: "potluck-site")
+        wish.isFromSite = claim.map(sources.isSiteSecret) == true && !mustBePosted
+        // Apache with the lines of version 0.5.0 asks no question first. Requests for the node's name have another host.
+        if claim == "1", request.head.hostName == "127.0.0.1" { await paths.noteOutdatedLines() }
         guard await paths.admits(wish) else { throw HTTPError.notFound }
         let isPlaylist = source.streamPart(at: wish.key) == .playlist
         guard !isPlaylist || !mustBePosted, var file = try await paths.file(for: wish) else { return nil }

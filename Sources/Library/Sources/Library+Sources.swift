@@ -99,7 +99,7 @@ extension Library {
             ? await paths.problem : "The source “\(paths.name)” hides the account of that name; rename it in node.yaml."
     }
 
-    private static func unknownSource(_ name: String) -> AdminError {
+    static func unknownSource(_ name: String) -> AdminError {
         AdminError(.unknown, "There is no source “\(name.excerpt)”; `\(program) source list` shows all of them.")
     }
 }

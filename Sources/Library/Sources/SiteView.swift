@@ -4,72 +4,14 @@ import Foundation
 import Operations
 import Primitives
 import Storage
-import Synchronization
 import Transport
-
-/// The existing site that hands a source's files over. See Sources/Decisions/0073-Old-links.md.
-struct SourceSite: Codable, Equatable, Sendable {
-    /// `Source.place`
-    let place: String
-    /// See `SiteRequest`.
-    let host: String
-    let name: String
-    let folder: String
-    let server: String
-
-    /// The printed lines wait three seconds for the node.
-    private static let patience = Duration.seconds(2)
-    /// A reader's fields that are about its connection, or about the part that it lacks.
-    private static let ownFields = ["host", "connection", "keep-alive", "te", "upgrade", "expect", "range"]
-
-    init(_ request: SiteRequest, at place: String) {
-        (self.place, host, name, folder) = (place, request.host, request.name, request.folder)
-        server = if let address = request.server, case .v4 = address { "\(address)" } else { "127.0.0.1" }
-    }
-
-    /// - Parameter key: begins with the source's name.
-    func target(of key: String) -> String { folder + key.drop { $0 != "/" } }
-
-    /// Nil if the configuration gives the site no name that readers could use.
-    func link(to key: String) -> String? {
-        guard var url = URLComponents(string: host), name.wholeMatch(of: #/[a-z0-9-]+(\.[a-z0-9-]+)+/#) != nil else {
-            return nil
-        }
-        (url.host, url.port) = (name, [80, 443].contains(url.port) ? nil : url.port)
-        return url.string.map { $0 + target(of: key) }
-    }
-
-    /// The fields with which a reader's request may get another answer than a stranger's.
-    static func telling(_ fields: [HeaderField]) -> [HeaderField] {
-        fields.filter { !ownFields.contains($0.name) && !$0.name.hasPrefix("if-") }
-    }
-
-    /// Each request comes from another loopback address, so that neither a rule for this machine nor a rate limit applies to it.
-    /// It is for one byte, since sites have other rules for `HEAD`.
-    /// - Parameter fields: nil for those of a stranger.
-    func ask(for target: String, with fields: [HeaderField]? = nil, by host: any OriginHost) async -> AnswerHead? {
-        var request = WebClient.request("GET", self.host + target)
-        request.range = 0..<1
-        if let fields { request.fields = fields + [HeaderField(name: "CDN-Loop", value: WebClient.loopMark)] }
-        (request.address, request.localAddress) = (IPAddress(server), .v4(.random(in: 0x7F10_0000...0x7FEF_FFFF)))
-        (request.opensConnection, request.checksCertificate, request.timeLimit) = (true, false, Self.patience)
-        let answer = Mutex<AnswerHead?>(nil)
-        let response = try? await host.download(request) { head in
-            answer.withLock { $0 = head }
-            return true
-        } into: { _ in
-            false
-        }
-        return response?.head ?? answer.withLock(\.self)
-    }
-}
 
 /// What a site sends with a file that it gives to anybody.
 struct SiteView: Sendable {
     /// The node has its own, or they describe only one response.
     private static let ignored = [
         "date", "age", "server", "via", "alt-svc", "connection", "keep-alive", "upgrade", "etag", "last-modified",
-        "accept-ranges", "content-type", "content-length", "content-range", "x-content-type-options", "x-powered-by",
+        "accept-ranges", "content-type", "content-length", "content-range", "x-powered-by",
         "x-request-id",
         "x-cache", "x-cache-status", "x-proxy-cache", "server-timing",
     ]
@@ -77,7 +19,8 @@ struct SiteView: Sendable {
     private static let ofLink = [
         "cache-control", "expires", "pragma", "vary", "access-control-", "cross-origin-", "timing-allow-origin",
         "strict-transport-security", "referrer-policy", "content-security-policy", "permissions-policy",
-        "feature-policy", "x-frame-options", "x-xss-protection", "x-permitted-cross-domain-policies",
+        "x-content-type-options", "feature-policy", "x-frame-options", "x-xss-protection",
+        "x-permitted-cross-domain-policies",
         "x-download-options", "x-ua-compatible", "x-dns-prefetch-control", "report-to", "reporting-endpoints", "nel",
     ]
 
@@ -103,6 +46,27 @@ struct SiteView: Sendable {
                 fileFields[field.name.capitalized] = head.fields.values(of: field.name).joined(separator: ", ")
             }
         }
+    }
+
+    var modified: Int64? { fields.modified }
+
+    /// Whether a reader names this version, whose tag only the site knows.
+    func isNamed(in request: SiteRequest) -> Bool {
+        fields.entityTag.map { tag in request.fields.contains { $0.name.hasPrefix("if-") && $0.value.contains(tag) } }
+            ?? false
+    }
+
+    /// The names of the fields that a response of the node lacks, or has with another value.
+    func lost(in head: AnswerHead) -> [String] {
+        let ofFile =
+            head.status == 302
+            ? [] : (fileFields.map(HeaderField.init) + [HeaderField(name: "Content-Type", value: mediaType)])
+        return (ofFile + linkFields.filter { !["cache-control", "expires"].contains($0.name.lowercased()) }).filter {
+            field in
+            let values = head.fields.values(of: field.name)
+            return field.name.lowercased().hasPrefix("access-control-allow")
+                ? values != [field.value] : !values.joined(separator: ", ").contains(field.value)
+        }.map(\.name).sorted()
     }
 
     /// Whether the site sends the path's file, and not another one in its place. True if the path has none.

@@ -52,6 +52,8 @@ public protocol SourceHost: Sendable {
     /// Lets a posted file be read from this place, if its own has other bytes now. Several paths may have one content.
     func tie(_ file: FileID, to place: SourceFile) async throws
     func tie(_ file: FileID, to object: SourceObject) async throws
+    /// Nil if no member has made the request.
+    func askMember(_ check: SiteCheck) async -> (member: String, status: Int)?
     /// See `Router.helpers`.
     func helpers(with file: FileID) -> Int?
     /// See `Router.needsHelp`.

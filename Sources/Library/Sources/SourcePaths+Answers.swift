@@ -49,7 +49,10 @@ extension SourcePaths {
         file.source = name
         let view = paths[key]?.atSite.view
         file.mediaType = view?.mediaType ?? paths[key]?.posted?.record.siteType ?? file.mediaType
-        if wish.isFromSite { file.siteFields = view?.linkFields }
+        if wish.isFromSite, let view {
+            (file.siteFields, file.modified) = (view.linkFields, view.modified ?? file.modified)
+            file.fields["Content-Disposition"] = view.fileFields["Content-Disposition"]
+        }
         if !isOpen(key) { (file.isBound, file.mayLeavePath) = (true, false) }
         let mayBeKept = isCurrent && pieces.source.streamPart(at: key) != .playlist
         file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: mayBeKept, at: clock.second)

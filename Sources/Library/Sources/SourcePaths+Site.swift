@@ -19,12 +19,16 @@ extension SourcePaths {
         var witness: AddressRange?
         /// Whether one from another network has done so too.
         var isPublic = false
+        /// The checks in a row to which the site has given no answer that tells.
+        var failures = 0
     }
 
     /// How the node notices that the site's rules have changed.
     struct SiteWatch {
-        /// nginx has new processes after each reload.
-        var workers: Set<String> = []
+        /// What the lines have answered. It is new after each reload of the web server.
+        var workers: [String] = []
+        /// The hosts at which they have answered.
+        var confirmed: [SourceSite] = []
         var askedAt: Instant?
         var changedAt: Instant?
         var savedAt: Instant?
@@ -36,41 +40,44 @@ extension SourcePaths {
     private static let memory = (time: Duration.seconds(10), readers: 32)
     private static let watchInterval = Duration.seconds(15)
     private static let checks = (interval: Duration.seconds(3000), atOnce: 500)
-    private static let workerLimit = 1000
+    /// About the most hosts of a site, and the most processes of its web server.
+    private static let hostLimit = 64
     private static let hour = Duration.seconds(3600)
 
     // MARK: Readers at the site
 
-    /// Whether this node can send exactly what the site would. Large files are taken, and any file shows that the source has a site.
-    func takes(_ request: SiteRequest, for wish: Wish) async throws -> Bool {
+    /// Large files are taken if this node can send exactly what the site would. Any file shows that the source has a site.
+    func outcome(of request: SiteRequest, for wish: Wish) async throws -> SiteOutcome {
         let (key, asked, sender) = (wish.key, SourceSite(request, at: place), try await senderBySize(for: wish))
         if sender == .site, site == nil, mayAsk {
             watch.askedAt = clock.now()
-            await check(key, at: asked)
+            if await hasLines(asked) { await check(key, at: asked) }
         }
-        guard sender == .node else { return false }
+        guard sender == .node else { return sender == .site ? .small : .missing }
+        guard await hasLines(asked) else { return .unreachable }
         let (fields, known) = (SourceSite.telling(request.fields), paths[key]?.atSite ?? AtSite())
         let reader = [AnyHashable(request.target), fields].hashValue
-        let isFresh = known.site == asked && known.checkedAt.map { clock.now() - $0 < Self.memory.time } == true
+        let isFresh =
+            request.checkMark == nil && known.site == asked
+            && known.checkedAt.map { clock.now() - $0 < Self.memory.time } == true
         let isKnown = isFresh && known.readers.contains(reader)
         async let answer = isKnown ? nil : asked.ask(for: request.target, with: fields, by: pieces.host)
-        if !isFresh { await check(key, at: asked) }
-        guard paths[key]?.atSite.site == asked, let view = paths[key]?.atSite.view,
-            view.shows(paths[key])
-        else { return false }
+        if !isFresh, case let outcome = await check(key, at: asked), outcome != .taken { return outcome }
+        guard let view = paths[key]?.atSite.view, view.shows(paths[key]) else { return .otherFile }
+        guard !view.isNamed(in: request) else { return .personal }
         if !isKnown {
             guard let own = await answer.flatMap({ SiteView($0, at: clock.second) }), own.shows(paths[key]),
                 own.isLike(view)
-            else { return false }
+            else { return .personal }
             paths[key]?.atSite.readers = (isFresh ? known.readers.suffix(Self.memory.readers) : []) + [reader]
         }
-        note(witness: request, at: key)
+        if request.checkMark == nil { note(witness: request, at: key) }
         if let record = paths[key]?.posted?.record, record.mediaType(named: key) != view.mediaType {
             // Other holders send the type of the posting.
             paths[key]?.atSite.isPublic = true
             await close(key)
         }
-        return site != nil
+        return site == nil ? .unreachable : .taken
     }
 
     /// The node's own request may have passed a rule for this machine, and one reader a rule for its office.
@@ -85,8 +92,6 @@ extension SourcePaths {
     /// Whether the file may be posted, and be sent under other names than the site's.
     func isOpen(_ key: String) -> Bool { site == nil || paths[key]?.isOpen == true }
 
-    nonisolated func isSiteSecret(_ text: String) -> Bool { Secret.isEqual(text, pieces.host.siteSecret) }
-
     /// Whether this reader may get the file.
     func admits(_ wish: Wish) -> Bool { isOpen(wish.key) || wish.isFromSite && paths[wish.key]?.atSite.view != nil }
 
@@ -95,38 +100,56 @@ extension SourcePaths {
     var siteProblem: String? {
         guard let time = watch.outdatedAt, clock.now() - time < Self.hour else { return nil }
         return "The lines that hand old links to the source “\(name)” are outdated; print them again with "
-            + "`\(program) web-server nginx --old-links`, and follow the comment at their top."
+            + "`\(program) web-server <nginx, apache or caddy> --old-links`, and then run `\(program) source check \(name) <link>`."
     }
 
     // MARK: Asking the site
 
     private var mayAsk: Bool { watch.askedAt.map { clock.now() - $0 >= Self.watchInterval } ?? true }
 
-    /// Finds out what a stranger gets. Returns false if the site has not told.
+    /// A reader can choose the host and the port, which must not lead the node's requests to another server on this machine.
+    func hasLines(_ asked: SourceSite) async -> Bool {
+        if watch.confirmed.contains(asked) { return true }
+        guard await asked.askLines(by: pieces.host)?.worker != nil else { return false }
+        watch.confirmed = watch.confirmed.suffix(Self.hostLimit) + [asked]
+        return true
+    }
+
+    /// Finds out what a stranger gets.
     @discardableResult
-    private func check(_ key: String, at asked: SourceSite) async -> Bool {
-        guard let head = await asked.ask(for: asked.target(of: key), by: pieces.host), head.status < 500,
-            head.status != 429
-        else { return false }
-        let view = SiteView(head, at: clock.second)
-        let isGiven = view?.shows(paths[key]) == true
-        if isGiven || site == nil && [401, 403].contains(head.status) { await adopt(asked) }
-        if isGiven {
+    func check(_ key: String, at asked: SourceSite) async -> SiteOutcome {
+        let target = asked.target(of: key)
+        async let isForInsiders = asked.refusesOutsider(target, by: pieces.host)
+        guard let head = await asked.ask(for: target, by: pieces.host), head.status < 500, head.status != 429 else {
+            return .unreachable
+        }
+        let (view, isRefused) = (SiteView(head, at: clock.second), await isForInsiders || head.status >= 300)
+        let outcome: SiteOutcome =
+            isRefused ? .refused : view == nil ? .personal : view?.shows(paths[key]) == true ? .taken : .otherFile
+        // The lines may name a folder in which the site has other files.
+        if outcome != .otherFile, ![404, 410].contains(head.status) { await adopt(asked) }
+        if outcome == .taken {
             var state = paths[key]?.atSite ?? AtSite()
-            (state.view, state.site, state.checkedAt, state.readers) = (view, asked, clock.now(), [])
+            (state.view, state.site, state.checkedAt) = (view, asked, clock.now())
+            (state.readers, state.failures) = ([], 0)
             paths[key]?.atSite = state
         } else if asked == paths[key]?.atSite.site ?? site {
-            // A reader can choose the host, so only the one that has given the file can take it back.
-            paths[key]?.atSite = AtSite()
-            if paths[key]?.posted != nil { await close(key) }
+            // Only the host that has given the file can take it back.
+            await withdraw(key)
         }
-        return true
+        return outcome
     }
 
     private func adopt(_ asked: SourceSite) async {
         let isDue = site == nil || watch.savedAt.map { clock.now() - $0 > Self.hour } ?? true
         guard asked != site, isDue, !isRetired, await outlet.save(asked, of: name) else { return }
         (site, watch.savedAt) = (asked, clock.now())
+    }
+
+    /// The file is public no longer.
+    func withdraw(_ key: String) async {
+        paths[key]?.atSite = AtSite()
+        if paths[key]?.posted != nil { await close(key) }
     }
 
     private func close(_ key: String) async {
@@ -140,21 +163,40 @@ extension SourcePaths {
         guard let site, mayAsk,
             paths.values.contains(where: \.isOpen)
         else { return }
-        if watch.workers.count > Self.workerLimit { watch.workers = [] }
-        let worker = await site.ask(for: "/.potluck", by: pieces.host)?.fields.value(of: "potluck-worker")
-        if let worker, watch.workers.insert(worker).inserted { watch.changedAt = clock.now() }
+        let lines = await site.askLines(by: pieces.host)
+        // A rule for the whole site may answer in place of the lines.
+        if let mark = lines.map({ $0.worker ?? "status \($0.status)" }), !watch.workers.contains(mark) {
+            (watch.workers, watch.changedAt) = (watch.workers.suffix(Self.hostLimit) + [mark], clock.now())
+        }
         // The site may have moved, as to https.
-        if worker == nil { watch.savedAt = nil }
+        if lines?.worker == nil { watch.savedAt = nil }
         let (now, changedAt) = (clock.now(), watch.changedAt)
         let due = paths.filter { _, path in
             path.isOpen && path.atSite.checkedAt.map { $0 < changedAt ?? $0 || now - $0 > Self.checks.interval } ?? true
         }
         watch.askedAt = now
-        for (key, path) in due.sorted(by: { $0.value.usedAt > $1.value.usedAt }).prefix(Self.checks.atOnce) {
-            // One file that hangs must not keep the others open, but a site that is down closes nothing.
-            guard await check(key, at: path.atSite.site ?? site) || worker != nil else { return }
+        for (key, path) in due.sorted(by: { $0.value.usedAt > $1.value.usedAt }).prefix(Self.checks.atOnce)
+        where await check(key, at: path.atSite.site ?? site) == .unreachable {
+            // A web server that is down closes nothing, but one that runs may refuse a file with an error, or without a word.
+            guard lines != nil else { return }
+            paths[key]?.atSite.failures += 1
+            if path.atSite.failures > 0 { await withdraw(key) }
         }
     }
+}
+
+/// Whether the node takes a request from its site, and why not.
+enum SiteOutcome: Sendable {
+    case taken, wrongSecret, missing, small, unreachable
+    /// A stranger does not get the file, or gets another one.
+    case refused, otherFile
+    /// The answer depends on the reader.
+    case personal
+}
+
+extension SiteRequest {
+    /// Set if `source check` has caused it.
+    var checkMark: UInt64? { fields.value(of: SiteCheck.field).flatMap { UInt64($0) } }
 }
 
 extension SourcePaths.Path {

@@ -29,6 +29,8 @@ public final class SourceRegistry: Sendable {
     let clock: SourceClock
     let limits = QuestionLimits()
     let texts = CompressedTexts()
+    /// The requests of running checks by their marks, with what has become of those that a site has handed over.
+    let checks = Mutex<[UInt64: (outcome: SiteOutcome, reader: IPAddress?)?]>([:])
     private let state = Mutex(State())
     private let configuring = DispatchQueue(label: "potluck.sources")
     /// The caches in the same folder that belong to no source.
@@ -57,7 +59,8 @@ public final class SourceRegistry: Sendable {
     public var counts: [String: SourceCounts]? { state.withLock { $0.counts.isEmpty ? nil : $0.counts } }
 
     var host: any SourceHost {
-        get throws(HTTPError) {
+        get async throws(HTTPError) {
+            await awaitRecords()
             guard let host = state.withLock({ $0.outlet?.host }) else { throw .starting }
             return host
         }
@@ -66,6 +69,10 @@ public final class SourceRegistry: Sendable {
     var folder: PieceFolder? { state.withLock(\.host)?.folder }
 
     func folderOrigin(of name: String) -> FolderOrigin? { pieces(of: name)?.origin as? FolderOrigin }
+
+    func isSiteSecret(_ text: String) -> Bool {
+        state.withLock(\.host).map { Secret.isEqual(text, $0.siteSecret) } == true
+    }
 
     func siblings(of name: String) -> [String] { state.withLock(\.host)?.siblings(of: name) ?? [] }
 
@@ -134,12 +141,16 @@ public final class SourceRegistry: Sendable {
         for paths in all.values { await paths.save() }
     }
 
-    func paths(of name: String) async throws(HTTPError) -> SourcePaths {
-        // Readers who have waited for a restart come before the records are read.
+    /// Readers and commands that have waited for a restart come before the records are read.
+    private func awaitRecords() async {
         let end = ContinuousClock.now + .seconds(5)
         while state.withLock({ $0.outlet == nil }), .now < end, !Task.isCancelled {
             try? await Task.sleep(for: .milliseconds(20))
         }
+    }
+
+    func paths(of name: String) async throws(HTTPError) -> SourcePaths {
+        await awaitRecords()
         if state.withLock({ $0.pieces[name]?.source }) != settings[name] { await followSettings() }
         let (paths, isAttached) = state.withLock { ($0.paths[name], $0.outlet != nil) }
         guard let paths else { throw isAttached ? .notFound : .starting }

@@ -6,6 +6,7 @@ public protocol SourceAdministration: Sendable {
     func sources() async throws -> [SourceView]
     func perform(_ request: SourceRequest) async throws -> SourceView
     func purge(_ request: PurgeRequest) async throws -> PurgeView
+    func check(_ request: SiteCheckRequest) async throws -> SiteCheckView
 }
 
 /// Where the files below a name come from. It has a folder, a URL or a bucket.
@@ -173,4 +174,32 @@ public struct PurgeView: Codable, Equatable, Sendable {
     public var files: Int
 
     public init(path: String, files: Int) { (self.path, self.files) = (path, files) }
+}
+
+/// The body of `POST /v1/site-checks`.
+public struct SiteCheckRequest: Codable, Equatable, Sendable {
+    public var source: String
+    /// The site's link of the source's folder, or of one file. Nil if the node knows the site.
+    public var link: String?
+
+    public init(source: String, link: String?) { (self.source, self.link) = (source, link) }
+}
+
+public struct SiteCheckView: Codable, Equatable, Sendable {
+    public struct Finding: Codable, Equatable, Sendable {
+        public var link: String
+        public var sentence: String
+        /// Whether the owner has to change something.
+        public var isFault: Bool
+
+        public init(_ link: String, _ sentence: String, isFault: Bool) {
+            (self.link, self.sentence, self.isFault) = (link, sentence, isFault)
+        }
+    }
+
+    public var findings: [Finding] = []
+    /// The member that has asked from outside.
+    public var member: String?
+
+    public init() {}
 }

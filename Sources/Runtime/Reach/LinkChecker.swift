@@ -24,9 +24,7 @@ final class LinkChecker: LinkCheckBackend {
     }
 
     func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer {
-        guard let card = verifier.card(of: member), admit(member, at: clock.now) else {
-            throw HTTPError(.tooManyRequests, "This node has made enough checks for now; ask another one.")
-        }
+        let card = try card(admitting: member)
         let (outcome, secure, further, _) = await client.proveWithURLs(card)
         let all = Set([card.url, secure ?? card.url] + further)
         let trials = await withTaskGroup(of: LinkCheck.Trial?.self) { group in
@@ -39,6 +37,24 @@ final class LinkChecker: LinkCheckBackend {
         }
         if outcome == .answered { await urls.follow(secure: secure, further: further, of: card, after: trials) }
         return LinkCheck.Answer(trials.isEmpty ? [LinkCheck.Trial(at: card.url, isIPv6: false, outcome)] : trials)
+    }
+
+    /// The link has to lead to an address at which the member's own URL answers.
+    func perform(_ check: SiteCheck, for member: NodeID) async throws(HTTPError) -> SiteCheck.Answer {
+        let card = try card(admitting: member)
+        let site = check.link.prefixMatch(of: #/https?://[A-Za-z0-9.:\[\]-]+(?=/)/#).map { String($0.0) }
+        let (addresses, own) = await (MemberURLs.addresses(of: site ?? ""), MemberURLs.addresses(of: card.url))
+        guard let address = addresses.first(where: { own.contains($0) && urls.canTry($0) }),
+            await client.perform(LinkCheck(of: nil), of: card, at: card.url, address: address).outcome == .answered
+        else { throw HTTPError(.forbidden, "This node checks only a site that has the address of your node.") }
+        return await client.perform(check, at: address)
+    }
+
+    private func card(admitting member: NodeID) throws(HTTPError) -> ContactCard {
+        guard let card = verifier.card(of: member), admit(member, at: clock.now) else {
+            throw HTTPError(.tooManyRequests, "This node has made enough checks for now; ask another one.")
+        }
+        return card
     }
 
     private func admit(_ member: NodeID, at now: Instant) -> Bool {

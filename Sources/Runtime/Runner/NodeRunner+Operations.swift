@@ -30,6 +30,7 @@ extension NodeRunner {
         let interval = settings.pulse ?? WebsiteService.usualInterval
         let sources = SourceService(
             library, publisher: publisher, routing: routing, allowance: allowance, settings: network.liveSettings,
+            client: network.client,
             every: interval)
         let website = WebsiteService(
             website: website, folder: folder, inbox: inbox, client: network.client, card: card,

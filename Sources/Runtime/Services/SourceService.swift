@@ -2,6 +2,7 @@ import Catalogue
 import Dispatch
 import Edge
 import Library
+import Membership
 import Operations
 import Overlay
 import Primitives
@@ -21,19 +22,20 @@ final class SourceService: SourceHost, Service {
     private let routing: Edge.RoutingTable
     private let allowance: LockedAllowance
     private let settings: LiveSettings
+    private let client: PeerClient
     private let interval: Duration
     /// The version that each file's link was last seen to lead to.
     private let linked = Mutex<[FileID: String]>([:])
 
     init(
         _ library: Library, publisher: FilePublisher, routing: Edge.RoutingTable, allowance: LockedAllowance,
-        settings: LiveSettings,
+        settings: LiveSettings, client: PeerClient,
         every interval: Duration
     ) {
         (self.library, self.publisher, self.routing, self.settings, self.interval) = (
             library, publisher, routing, settings, interval
         )
-        self.allowance = allowance
+        (self.allowance, self.client) = (allowance, client)
     }
 
     private var folder: PieceFolder { publisher.folder }
@@ -86,6 +88,13 @@ final class SourceService: SourceHost, Service {
             else { return try await commit(true) }
             try await publisher.buckets.store.post(id, in: object) { try await commit(true) }
         }
+    }
+
+    func askMember(_ check: SiteCheck) async -> (member: String, status: Int)? {
+        for card in await publisher.inbox.membersToAsk().prefix(2) {
+            if let answer = try? await client.ask(check, of: card).get() { return (card.name, Int(answer.status)) }
+        }
+        return nil
     }
 
     func helpers(with file: FileID) -> Int? { routing.withRouter { $0.helpers(with: file) } }

@@ -16,6 +16,7 @@ public enum PeerRequestKind: String, CaseIterable, Sendable {
     case downloadCounts = "download-counts"
     case fileBudget = "file-budget"
     case linkCheck = "link-check"
+    case siteCheck = "site-check"
     case wholeAudit = "whole-audit"
 
     public var path: String { PeerProtocol.prefix + rawValue }
@@ -44,7 +45,7 @@ public enum PeerRequestKind: String, CaseIterable, Sendable {
         case .fileBudget: .init(from: .members, paid: .answers, proof: .none, ifExhausted: .answered)
         case .torrent:
             .init(from: .members, paid: .answers, proof: .byCaller, ifExhausted: .answered, within: .seconds(5))
-        case .linkCheck: .init(from: .members, paid: .answers, proof: .first, within: .seconds(25))
+        case .linkCheck, .siteCheck: .init(from: .members, paid: .answers, proof: .first, within: .seconds(25))
         case .wholeAudit: .init(from: .members, paid: .spareAnswers, proof: .first, within: .seconds(5))
         case .buckets: .init(from: .members, paid: .spareAnswers, proof: .firstWithPause, within: .seconds(5))
         case .index:
@@ -151,6 +152,7 @@ extension ACMEChallengeResponse: PeerMessage { public static let requestKind = P
 extension Arrivals: PeerMessage { public static let requestKind = PeerRequestKind.arrivals }
 extension FileReport: PeerMessage { public static let requestKind = PeerRequestKind.fileReport }
 extension LinkCheck: PeerMessage { public static let requestKind = PeerRequestKind.linkCheck }
+extension SiteCheck: PeerMessage { public static let requestKind = PeerRequestKind.siteCheck }
 
 extension JoinRequest: PeerMessage {
     public typealias Answer = JoinAnswer

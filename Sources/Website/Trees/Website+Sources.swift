@@ -20,6 +20,8 @@ extension Website: SourceAdministration {
 
     public func purge(_ request: PurgeRequest) async throws -> PurgeView { try await library.purge(request.path) }
 
+    public func check(_ request: SiteCheckRequest) async throws -> SiteCheckView { try await library.check(request) }
+
     private func view(of source: Source, as name: String, isNew: Bool) async throws -> SourceView {
         var (view, files) = try await library.view(of: source, as: name, isNew: isNew)
         view.downloads = try await downloadTotals(of: files).values.reduce(0) { $0 + $1.count }

@@ -16,10 +16,11 @@ struct SourceCommand: AsyncParsableCommand {
               \(program) source add blog https://blog.example/wp-content/uploads/
               \(program) source add archive s3://radio/episodes/ --endpoint https://s3.example --keys /var/lib/potluck/s3.keys
               \(program) source list
+              \(program) source check downloads https://anna.example/files/
               \(program) source purge blog/2026/05/
               \(program) source remove blog
             """,
-        subcommands: [List.self, Add.self, Purge.self, Remove.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Add.self, Check.self, Purge.self, Remove.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the sources, and how much of them is posted.")
@@ -150,6 +151,37 @@ struct SourceCommand: AsyncParsableCommand {
 
         private static func hosts(_ given: [String]) -> [String]? {
             given.isEmpty ? nil : given.flatMap { $0.asciiFolded.split(separator: ",") }.map { Source.host(String($0)) }
+        }
+    }
+
+    struct Check: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Try whether your site hands its old links to this node rightly.",
+            discussion: """
+                The node asks your site for some large files as a stranger, with and without the lines for old links. A member asks \
+                from outside too. The command says what differs and which line to change, and then ends with an error.
+                """)
+
+        @Argument(help: "The source's name.") var name: String
+        @Argument(
+            help: "Your site's link of the source's folder, or of one file. Default: the site that the node knows.")
+        var link: String?
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let view: SiteCheckView = try await commonOptions.data.daemon().tell(
+                AdminAPI.Path.siteChecks, SiteCheckRequest(source: name.lowercased(), link: link))
+            try commonOptions.show(view) { view in
+                for finding in view.findings {
+                    Terminal.print(finding.link.printable)
+                    Terminal.print("  " + finding.sentence.printable)
+                }
+                Terminal.remark(
+                    view.member.map { "\($0.printable) has asked from outside too." }
+                        ?? "No member has asked from outside; that needs one of version 0.6, and a site at this node's address."
+                )
+            }
+            if view.findings.contains(where: \.isFault) { throw CommandError("The site's lines need a change.") }
         }
     }
 

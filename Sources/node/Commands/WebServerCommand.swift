@@ -96,12 +96,9 @@ struct WebServerCommand: AsyncParsableCommand {
         if server == .nginx {
             Terminal.remark("Each location that sends these files needs one further line, which the first comment has.")
         }
-        for view in views
-        where server != .nginx && view.source.folder != nil && all.contains(where: { $0.source == view.name }) {
-            Terminal.remark(
-                "The source “\(view.name)” reads a folder, so passwords and bans in the web server's configuration do not protect "
-                    + "its files. If some of them are private, add the folder's URL as the source instead.")
-        }
+        Terminal.remark(
+            "Once the web server has them, `\(program) source check \(all[0].source) <link of that folder>` tries them."
+        )
         // The first rule that matches counts.
         return server.lines(for: all.sorted { $0.folder > $1.folder }, node: node, secret: try secret(in: views))
     }

@@ -28,13 +28,14 @@ class Site(AbstractContextManager):
         folder = self.folder = Path(tempfile.mkdtemp(prefix=self.name, dir=root.parent))
         self.log = folder / "log"
         self.root = root
+        folder.chmod(0o755)
         self.start(printed or self.lines(node_port, is_unlimited).replace("your-secret", secret))
 
     def start(self, lines: str) -> None:
         """In the lines, HOOK stands for what they want to have in a location of nginx."""
         folder, hook = self.folder, "".join(re.findall(r"# +(if \(\$potluck\).*)", lines)[:1])
         configuration = self.configuration.format(folder=folder, root=self.root, port=self.port, lines=lines)
-        (folder / "conf").write_text(configuration.replace("HOOK", hook))
+        (folder / "conf").write_text(configuration.replace("HOOK", hook).replace("/run/apache2/apache2.pid", f"{folder}/pid"))
         program, *arguments = [word.format(folder=folder) for word in self.command.split()]
         with self.log.open("ab") as log:
             # Apache signals its whole process group when it stops.
@@ -93,7 +94,7 @@ class ApacheSite(Site):
     configuration = (
         "".join(
             f"LoadModule {module}_module /usr/lib/apache2/modules/mod_{module}.so\n"
-            for module in ("mpm_event", "authz_core", "env", "headers", "proxy", "proxy_http", "rewrite")
+            for module in ("mpm_event", "authz_core", "authz_host", "env", "headers", "proxy", "proxy_http", "rewrite")
         )
         + """
         ServerName localhost

@@ -18,7 +18,7 @@ PHASES = "before", "after", "waiting"
 # The paths of the API that change no records, or that decide about the restore itself.
 WITHOUT_CHANGE = {
     "status", "peers", "exchange", "heavy-readers", "files", "estimate", "file-search", "printed-files", "why", "reports", "restart", "purges",
-    "test-notifications", "takeovers", "other-records", "recovery-key", "recovery-checks", "used", "link-checks", "copies",
+    "test-notifications", "takeovers", "other-records", "recovery-key", "recovery-checks", "used", "link-checks", "site-checks", "copies",
 }  # fmt: skip
 
 

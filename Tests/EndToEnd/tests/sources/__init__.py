@@ -166,9 +166,9 @@ SCENES = [single("service", source_service.measure)] if package.is_installed() e
     ScenePlan("urls", setup, URLS),
     ScenePlan("clients", setup, CLIENTS, ("nginx", "zsync")),
     ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations, source_sites.protected_folder, source_sites.earlier_lines), ("nginx", "wget")),
-    ScenePlan("rules", setup, named(source_rules.configurations, source_rules.closing_later), ("nginx",)),
-    ScenePlan("apache", setup, source_sites.parts(ApacheSite), ("apache2", "wget"), Tier.ALL),
-    ScenePlan("caddy", setup, source_sites.parts(CaddySite), ("caddy", "wget"), Tier.ALL),
+    ScenePlan("rules", setup, source_rules.parts(source_rules.OwnNginx) | named(source_rules.checks), ("nginx",)),
+    ScenePlan("apache", setup, source_sites.parts(ApacheSite) | source_rules.parts(source_rules.OwnApache), ("apache2", "wget"), Tier.ALL),
+    ScenePlan("caddy", setup, source_sites.parts(CaddySite) | source_rules.parts(source_rules.OwnCaddy), ("caddy", "wget"), Tier.ALL),
     *separate(setup, named(source_clients.pacman), *PACMAN, tier=Tier.ALL),
     *separate(setup, LONG_PARTS, "nginx", tier=Tier.LONG),
 ]

@@ -254,24 +254,23 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     found = {scene.get(f"{site.url}/{path}").outcome(content) for path, content in others.items()}
     found.add(scene.get(link, **{"CDN-Loop": "potluck"}).outcome(film))
     expect("  other files and own fetches; requests to the node", (found, node.requests), ({"right"}, []))
-    node.files = {"downloads/film.mp4": Resource(b"", {"Location": node.url + "copy"}, 302), "copy": Resource(b"copy")}
-    node.heads["downloads/film.mp4"] = Resource()
-    password = {"Authorization": "Basic YTpi"}
-    if site.name == "nginx":
-        expect("  a reader with a password stays", scene.get(link, **password).outcome(film), "right")
-        password = {}
-    reading = scene.get(link + "?key=1", Cookie="a=b", Forwarded="for=192.0.2.1", **password)
+    # Caddy names the source's path in a field.
+    asked = "files/film.mp4" if site.name == "caddy" else "downloads/film.mp4"
+    node.files = {path: Resource(b"", {"Location": node.url + "copy"}, 302) for path in (asked, asked + "?v=1")} | {"copy": Resource(b"copy")}
+    kept = scene.get(link, Authorization="Basic YTpi"), scene.get(link + "?key=1"), scene.get(link + "?t=" + "a1" * 8)
+    expect("  readers with a password or a token; requests to the node", ({each.outcome(film) for each in kept}, node.requests), ({"right"}, []))
+    reading = scene.get(link + "?v=1", Forwarded="for=192.0.2.1")
     expect("  the node's redirect", reading.outcome(b"copy"), "right")
     fields = next(request.fields for request in node.requests if request.method == "GET")
-    expect("  private fields", [name for name in ("Cookie", "Authorization", "Forwarded") if name in fields], [])
+    expect("  the reader's own claim of an address", fields.get("Forwarded"), None)
     expect("  address, protocol", ("X-Forwarded-For" in fields, fields["X-Forwarded-Proto"]), (True, "http"))
     passed = []
     for status in 400, 403, 404, 410, 429, 451, 500, 502, 503:
-        node.files["downloads/film.mp4"] = Resource(b"No.", status=status)
+        node.files[asked] = Resource(b"No.", status=status)
         if scene.get(link).outcome(film) != "right":
             passed.append(status)
     expect("  the node's errors that reach readers", passed, [429, 451, 503])
-    node.files["downloads/film.mp4"] = Resource(film, is_cut_off=True)
+    node.files[asked] = Resource(film, is_cut_off=True)
     expect("  the node breaks off", scene.get(link).outcome(film), "broken off")
     node.stop()
     expect("  the node is down: files from", senders(scene, site, files), {"site": len(files)})
