@@ -24,10 +24,6 @@ public struct SiteTraffic {
     private static let exportEndings = digests(["json", "csv", "xlsx", "ics"])
     /// Every site has some of these.
     private static let assetEndings = digests(["css", "js", "png", "jpg", "jpeg", "gif", "webp", "avif", "svg"])
-    /// The parameters with which a link grants access.
-    private static let grants = digests([
-        "signature", "sig", "x-amz-signature", "x-goog-signature", "token", "md5", "expires", "auth",
-    ])
 
     private static func digests(_ words: [String]) -> Set<UInt64> { Set(words.map { ArraySlice($0.utf8).digest }) }
 
@@ -61,7 +57,9 @@ public struct SiteTraffic {
         day.bytes += bytes
         if visitor != .person { day.robots += bytes }
         let large = Self.carriedPath(of: entry)
-        if large != nil, Self.isClosed(entry) {
+        let isClosed =
+            (large != nil || entry.status == 200 && entry.bytes >= OldLink.leastLength.bytes) && Self.isClosed(entry)
+        if isClosed {
             day.closed += bytes
         } else if let large {
             day.carried += bytes
@@ -72,13 +70,19 @@ public struct SiteTraffic {
         guard entry.status == 200 || entry.status == 206, entry.method.equals("GET") else { return }
         answers.all += 1
         if entry.bytes == 0 { answers.empty += 1 }
-        if large != nil || entry.path.ending.map(Self.assetEndings.contains) == true { answers.ofFiles += 1 }
+        if large != nil || isClosed || entry.path.ending.map(Self.assetEndings.contains) == true {
+            answers.ofFiles += 1
+        }
     }
 
     private static func isClosed(_ entry: LogEntry) -> Bool {
         entry.hasUser
             || entry.target[entry.path.endIndex...].dropFirst().split(separator: UInt8(ascii: "&")).contains {
-                grants.contains($0.prefix { $0 != UInt8(ascii: "=") }.lowercased.digest)
+                parameter in
+                let name = parameter.prefix { $0 != UInt8(ascii: "=") }.lowercased
+                let isShort = name.count <= 4 && name.allSatisfy { $0.isDigit || (0x61...0x7A).contains($0) }
+                return isShort && parameter.count - name.count > 16
+                    || OldLink.tokenWords.contains { name.contains($0.utf8) }
             }
     }
 

@@ -56,7 +56,9 @@ struct LogTests {
 
     @Test func `only large static files are carried, whatever their endings`() throws {
         let carried =
-            ["/a.log", "/a.MP4?v=2", "/a.png", "/tool"].map { line($0, 6_000_000) } + [line("/a.mp3", 2, status: 206)]
+            ["/a.log", "/a.MP4?v=2&fbclid=0123456789abcdef", "/a.png", "/tool"].map { line($0, 6_000_000) } + [
+                line("/a.mp3", 2, status: 206)
+            ]
         let staying = ["/", "/a.HTML", "/get.php/a.zip", "/get?id=1", "/a.csv?id=1", "/.git/a.pack"].map {
             line($0, 6_000_000, agent: "bot")
         }
@@ -108,6 +110,7 @@ struct EstimateTests {
 
     @Test(arguments: [
         line("/a.zip", 4_000_000_000).replacing("- -", with: "- erik"), line("/a.zip?id=1&Expires=9", 4_000_000_000),
+        line("/a.zip?st=0123456789abcdef", 4_000_000_000), line("/?file=1&key=2", 4_000_000_000),
         #"5e a [01/Mar/2024:00:00:00 +0000] ::1 arn:erik 0A REST.GET.OBJECT a.zip "GET /a.zip HTTP/1.1" 200 - 4000000000 9"#,
         #"{"ts":1709251200,"request":{"method":"GET","uri":"/a.zip"},"user_id":"erik","size":4000000000,"status":200}"#,
     ])

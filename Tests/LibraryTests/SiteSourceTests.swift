@@ -38,6 +38,7 @@ import Transport
 
     private func publish() async throws {
         for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader)) }
+        try await world.until { await world.paths.isOpen(Self.key) }
         #expect(try await world.read("a.zip") == id && world.posted == [Self.key: id])
     }
 
@@ -67,6 +68,17 @@ import Transport
         answer(with: 401)
         await world.maintain(after: .seconds(20))
         #expect(await !world.paths.isOpen(Self.key) && world.posted == [:])
+    }
+
+    @Test(arguments: [403, 302, 0]) func `keeps a file to itself that a member does not get`(status: Int) async throws {
+        world.claims.outside.withLock { $0 = status }
+        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader)) }
+        let confirmation = try #require(await world.paths.paths[Self.key]?.atSite.confirmation)
+        await confirmation.task.value
+        #expect(await !world.paths.isOpen(Self.key))
+        world.claims.outside.withLock { $0 = 206 }
+        world.time.advance(by: .seconds(601))
+        try await publish()
     }
 
     @Test func `ends it soon after a reload`() async throws {

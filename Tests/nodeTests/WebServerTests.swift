@@ -49,6 +49,7 @@ import Testing
     @Test(arguments: WebServer.allCases) func `the lines hand over what estimates count`(server: WebServer) {
         let lines = server.lines(for: [.init(folder: "", source: "site")], node: "a:1", secret: "s")
         #expect(lines.contains("(\(OldLink.siteEndings.joined(separator: "|")))$"))
+        #expect(lines.contains("(\(OldLink.tokenWords.joined(separator: "|")))[^=&]*=|[a-z0-9]{1,4}=[^&]{16})"))
         let questions: [WebServer: String] = [
             .apache: "-ge \(OldLink.leastLength.bytes) ", .caddy: "Potluck-Site s\n", .nginx: "POTLUCK_SECRET s;",
         ]

@@ -30,7 +30,7 @@ extension Library {
         let folder = url.absoluteString + (url.absoluteString.hasSuffix("/") ? "" : "/")
         let samples =
             isFile
-            ? [(url.absoluteString, nil)]
+            ? [(url.absoluteString, await paths.key(endingLike: url.absoluteString))]
             : await paths.samples(Self.sampleLimit).map { key -> (String, String?) in
                 (folder + key.drop { $0 != "/" }.dropFirst(), key)
             }
@@ -42,7 +42,7 @@ extension Library {
         for (link, key) in samples {
             let (status, local) = await tryHere(link, key, of: paths)
             var verdict = local
-            if !local.isFault, let outside = try await tryOutside(link, key, statusHere: status, of: paths) {
+            if !local.isFault, let outside = await tryOutside(link, key, statusHere: status, of: paths) {
                 (view.member, verdict) = (outside.member, outside.verdict ?? local)
             }
             view.findings.append(SiteCheckView.Finding(link, verdict.sentence, isFault: verdict.isFault))
@@ -52,7 +52,7 @@ extension Library {
 
     /// Nil if the site has not handed the request with this mark over.
     private func watching<Value>(_ body: (UInt64) async -> Value) async -> (Value, Handover?) {
-        let mark = UInt64.random(in: 0 ... .max)
+        let mark = UInt64.random(in: 1 ... .max)
         sources.checks.withLock { $0[mark] = .some(nil) }
         let value = await body(mark)
         return (value, sources.checks.withLock { $0.removeValue(forKey: mark) ?? nil })
@@ -154,11 +154,10 @@ extension Library {
         }
     }
 
-    private func tryOutside(_ link: String, _ key: String?, statusHere: Int, of paths: SourcePaths) async throws -> (
+    private func tryOutside(_ link: String, _ key: String?, statusHere: Int, of paths: SourcePaths) async -> (
         member: String, verdict: Verdict?
     )? {
-        let host = try await sources.host
-        let (answer, handover) = await watching { await host.askMember(SiteCheck(of: link, mark: $0)) }
+        let (answer, handover) = await watching { await paths.outlet.askMember(SiteCheck(of: link, mark: $0)) }
         guard let (member, status) = answer else { return nil }
         if statusHere < 300, (Self.refusals + [404]).contains(status) {
             if let key { await paths.withdraw(key) }
@@ -170,7 +169,7 @@ extension Library {
                 )
             )
         }
-        if Self.refusals.contains(statusHere), (200..<400).contains(status) {
+        if Self.refusals.contains(statusHere), (200..<300).contains(status) {
             return (
                 member,
                 (
@@ -185,6 +184,10 @@ extension Library {
 }
 
 extension SourcePaths {
+    fileprivate func key(endingLike link: String) -> String? {
+        paths.keys.filter { link.hasSuffix($0.drop { $0 != "/" }) }.max { $0.count < $1.count }
+    }
+
     /// The keys of large files that differ in their folders or endings, since these may fall under different rules.
     fileprivate func samples(_ limit: Int) async -> [String] {
         var keys = paths.filter {

@@ -11,6 +11,8 @@ public protocol OriginHost: Sendable {
     var dataDirectory: String { get }
     /// See `SourceView.siteSecret`.
     var siteSecret: String { get }
+    /// One of this machine's addresses with IPv4, and a public one if it has any.
+    var ownAddress: IPAddress? { get }
 
     func bucket(_ settings: BucketSettings) -> Bucket
     /// See `HTTPClient.download`.

@@ -4,6 +4,7 @@ import Operations
 import Primitives
 import Routing
 import Storage
+import Transport
 
 /// Where the files of a source get their claims.
 protocol SourceOutlet: Sendable {
@@ -24,6 +25,7 @@ protocol SourceOutlet: Sendable {
     /// Whether a crowd can hope for copies.
     func hasHelpers() async -> Bool
     /// See `SourceHost`.
+    func askMember(_ check: SiteCheck) async -> (member: String, status: Int)?
     func helpers(with file: FileID) -> Int?
     func needsHelp(withFileOf length: ByteCount) -> Bool
 }
@@ -99,6 +101,7 @@ struct LibraryOutlet: SourceOutlet {
         return min(snapshot.facts.replicas, snapshot.status().members.alive) > 0
     }
 
+    func askMember(_ check: SiteCheck) async -> (member: String, status: Int)? { await host.askMember(check) }
     func helpers(with file: FileID) -> Int? { host.helpers(with: file) }
     func needsHelp(withFileOf length: ByteCount) -> Bool { host.needsHelp(withFileOf: length) }
 }

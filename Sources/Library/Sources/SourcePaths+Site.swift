@@ -15,9 +15,10 @@ extension SourcePaths {
         var checkedAt: Instant?
         /// The hashes of the fields of readers who have got the same since then.
         var readers: [Int] = []
-        /// The network of the last stranger who has passed the site's rules.
+        /// The network of the first stranger who has passed the site's rules.
         var witness: AddressRange?
-        /// Whether one from another network has done so too.
+        /// Begins when one from another network has done so too.
+        var confirmation: (task: Task<Void, Never>, at: Instant)?
         var isPublic = false
         /// The checks in a row to which the site has given no answer that tells.
         var failures = 0
@@ -38,6 +39,7 @@ extension SourcePaths {
 
     /// How long the site's answers hold for further readers, and for how many different ones.
     private static let memory = (time: Duration.seconds(10), readers: 32)
+    private static let confirmationPause = Duration.seconds(600)
     private static let watchInterval = Duration.seconds(15)
     private static let checks = (interval: Duration.seconds(3000), atOnce: 500)
     /// About the most hosts of a site, and the most processes of its web server.
@@ -71,7 +73,7 @@ extension SourcePaths {
             else { return .personal }
             paths[key]?.atSite.readers = (isFresh ? known.readers.suffix(Self.memory.readers) : []) + [reader]
         }
-        if request.checkMark == nil { note(witness: request, at: key) }
+        if request.checkMark == nil { await note(witness: request, of: key, at: asked) }
         if let record = paths[key]?.posted?.record, record.mediaType(named: key) != view.mediaType {
             // Other holders send the type of the posting.
             paths[key]?.atSite.isPublic = true
@@ -80,11 +82,25 @@ extension SourcePaths {
         return site == nil ? .unreachable : .taken
     }
 
-    /// The node's own request may have passed a rule for this machine, and one reader a rule for its office.
-    private func note(witness request: SiteRequest, at key: String) {
-        guard let network = request.strangersNetwork else { return }
-        if let first = paths[key]?.atSite.witness, first != network { paths[key]?.atSite.isPublic = true }
-        paths[key]?.atSite.witness = network
+    /// The node's own requests may have passed a rule for this machine, and readers one for their offices. A crowd waits a moment for
+    /// the member, since this node would otherwise serve all of it.
+    private func note(witness request: SiteRequest, of key: String, at asked: SourceSite) async {
+        guard let state = paths[key]?.atSite, !isOpen(key) else { return }
+        let network = request.strangersNetwork
+        paths[key]?.atSite.witness = state.witness ?? network
+        let isDue = state.confirmation.map { clock.now() - $0.at > Self.confirmationPause } ?? true
+        if let network, state.witness ?? network != network, isDue {
+            paths[key]?.atSite.confirmation = (Task { await confirm(key, at: asked) }, clock.now())
+        }
+        await paths[key]?.atSite.confirmation?.task.wait(until: .now + .seconds(1))
+    }
+
+    /// A member is a true stranger. If none can ask, the other signs have to do.
+    private func confirm(_ key: String, at asked: SourceSite) async {
+        let status = await outlet.askMember(SiteCheck(of: asked.host + asked.target(of: key), mark: 0))?.status
+        if [nil, 200, 206].contains(status), paths[key]?.atSite.confirmation != nil {
+            paths[key]?.atSite.isPublic = true
+        }
     }
 
     // MARK: Readers elsewhere

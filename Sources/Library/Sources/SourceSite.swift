@@ -55,11 +55,18 @@ struct SourceSite: Codable, Hashable, Sendable {
         return await host.firstByte(of: request)
     }
 
-    /// Whether the site refuses a request from its own public address. Applications often let all loopback addresses in.
+    /// Whether the site refuses another address of this machine. Many rules let all loopback addresses in, and Apache's `Require local`
+    /// also a request that comes from the address to which it goes.
     func refusesOutsider(_ target: String, by host: any OriginHost) async -> Bool {
-        guard let address = IPAddress(server), !address.isPrivate else { return false }
-        return await host.firstByte(of: request(for: target, from: address)).map { (300..<429).contains($0.status) }
-            ?? false
+        guard let address = host.ownAddress else { return false }
+        var request = request(for: target, from: address)
+        request.address = IPAddress("127.0.0.1")
+        var head = await host.firstByte(of: request)
+        // The site may listen only on its own address.
+        if ![200, 206, 401, 403].contains(head?.status), IPAddress(server) != request.address {
+            head = await host.firstByte(of: self.request(for: target, from: address))
+        }
+        return head.map { (300..<429).contains($0.status) } ?? false
     }
 
     /// Asks what the printed lines answer themselves. Caddy shows a reload by closing the connection, so that is kept.

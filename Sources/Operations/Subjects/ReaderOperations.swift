@@ -74,7 +74,9 @@ public struct BlockRequest: Codable, Equatable, Sendable {
         guard isUndone != true else {
             guard others.count == live.count else { return BlockList(others) }
             throw AdminError(
-                .conflict, "“\(pattern.text)” is not in the list of \(noun); `\(program) block --list` shows it.")
+                .conflict,
+                "“\(pattern.text)” is not in the list of \(noun); `\(program) block --list` shows it, and --exempt chooses the exemptions."
+            )
         }
         guard others.count < BlockList.limit else {
             throw AdminError(.noRoom, "A node can have \(BlockList.limit) \(noun); undo some, or name larger ranges.")

@@ -30,6 +30,10 @@ struct OriginAccess: OriginHost {
     var folder: PieceFolder { context.folder }
     var dataDirectory: String { context.settings.current.data }
     var siteSecret: String { context.siteSecret }
+    var ownAddress: IPAddress? {
+        let all = AdvertisedAddresses.interfaceAddresses().filter { $0.isIPv4 && !$0.isLoopback }
+        return all.first { !$0.isPrivate } ?? all.first
+    }
 
     func bucket(_ settings: BucketSettings) -> Bucket { context.bucket(settings) }
 

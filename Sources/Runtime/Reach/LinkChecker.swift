@@ -13,10 +13,14 @@ final class LinkChecker: LinkCheckBackend {
         one: TokenRate(burst: 20, every: .seconds(120)), all: TokenRate(burst: 60, every: .seconds(60))
     )
 
+    /// A site has each of its large files checked once, which costs little.
+    private static let siteRate = TokenRate(burst: 300, every: .seconds(10))
+
     let urls: MemberURLs
     private let client: PeerClient
     private let verifier: StatementVerifier
     private let clock = SystemClock()
+    private let siteChecks = Mutex(TokenBucket())
     private let buckets = Mutex((members: [NodeID: TokenBucket](), all: TokenBucket()))
 
     init(_ urls: MemberURLs, client: PeerClient, verifier: StatementVerifier) {
@@ -24,7 +28,7 @@ final class LinkChecker: LinkCheckBackend {
     }
 
     func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer {
-        let card = try card(admitting: member)
+        let card = try card(of: member, isAdmitted: admit(member, at: clock.now))
         let (outcome, secure, further, _) = await client.proveWithURLs(card)
         let all = Set([card.url, secure ?? card.url] + further)
         let trials = await withTaskGroup(of: LinkCheck.Trial?.self) { group in
@@ -41,7 +45,7 @@ final class LinkChecker: LinkCheckBackend {
 
     /// The link has to lead to an address at which the member's own URL answers.
     func perform(_ check: SiteCheck, for member: NodeID) async throws(HTTPError) -> SiteCheck.Answer {
-        let card = try card(admitting: member)
+        let card = try card(of: member, isAdmitted: siteChecks.withLock { $0.spend(Self.siteRate, at: clock.now) })
         let site = check.link.prefixMatch(of: #/https?://[A-Za-z0-9.:\[\]-]+(?=/)/#).map { String($0.0) }
         let (addresses, own) = await (MemberURLs.addresses(of: site ?? ""), MemberURLs.addresses(of: card.url))
         guard let address = addresses.first(where: { own.contains($0) && urls.canTry($0) }),
@@ -50,8 +54,8 @@ final class LinkChecker: LinkCheckBackend {
         return await client.perform(check, at: address)
     }
 
-    private func card(admitting member: NodeID) throws(HTTPError) -> ContactCard {
-        guard let card = verifier.card(of: member), admit(member, at: clock.now) else {
+    private func card(of member: NodeID, isAdmitted: @autoclosure () -> Bool) throws(HTTPError) -> ContactCard {
+        guard let card = verifier.card(of: member), isAdmitted() else {
             throw HTTPError(.tooManyRequests, "This node has made enough checks for now; ask another one.")
         }
         return card

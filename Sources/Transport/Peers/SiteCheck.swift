@@ -3,7 +3,7 @@ public import Primitives
 /// Asks a member to request one byte of a link at the signer's existing site, as a stranger.
 public struct SiteCheck: WireCodable, Equatable, Sendable {
     public struct Answer: WireCodable, Equatable, Sendable {
-        /// Zero if the site has not answered.
+        /// What the site itself has answered, without the node; zero for nothing.
         public let status: UInt16
 
         public init(status: UInt16) { self.status = status }
@@ -15,6 +15,7 @@ public struct SiteCheck: WireCodable, Equatable, Sendable {
     public static let field = "Potluck-Check"
 
     public let link: String
+    /// Unless it is zero, a second request has it, which the site may hand over.
     public let mark: UInt64
 
     public init(of link: String, mark: UInt64) { (self.link, self.mark) = (link, mark) }
@@ -35,10 +36,15 @@ public struct SiteCheck: WireCodable, Equatable, Sendable {
 extension PeerClient {
     /// - Parameter address: the caller has made sure that it is the signer's.
     public func perform(_ check: SiteCheck, at address: IPAddress) async -> SiteCheck.Answer {
-        let fields = [("User-Agent", "Potluck check"), (SiteCheck.field, "\(check.mark)")]
-        var request = HTTPClientRequest("GET", check.link, fields: fields.map(HeaderField.init))
-        (request.address, request.opensConnection, request.refusesPrivate) = (address, true, refusesPrivate)
-        (request.range, request.answerLimit, request.timeLimit) = (0..<1, .kibibytes(256), .seconds(8))
-        return SiteCheck.Answer(status: UInt16(clamping: (try? await send(request, isEssential: true))?.status ?? 0))
+        func status(with field: HeaderField) async -> Int? {
+            var request = HTTPClientRequest(
+                "GET", check.link, fields: [HeaderField(name: "User-Agent", value: "Potluck"), field])
+            (request.address, request.opensConnection, request.refusesPrivate) = (address, true, refusesPrivate)
+            (request.range, request.answerLimit, request.timeLimit) = (0..<1, .kibibytes(256), .seconds(8))
+            return try? await send(request, isEssential: true).status
+        }
+        if check.mark != 0 { _ = await status(with: HeaderField(name: SiteCheck.field, value: "\(check.mark)")) }
+        return await SiteCheck.Answer(
+            status: UInt16(clamping: status(with: HeaderField(name: "CDN-Loop", value: "potluck")) ?? 0))
     }
 }

@@ -176,6 +176,7 @@ struct SourceCommand: AsyncParsableCommand {
                     Terminal.print(finding.link.printable)
                     Terminal.print("  " + finding.sentence.printable)
                 }
+                guard !view.findings.allSatisfy(\.isFault) else { return }
                 Terminal.remark(
                     view.member.map { "\($0.printable) has asked from outside too." }
                         ?? "No member has asked from outside; that needs one of version 0.6, and a site at this node's address."

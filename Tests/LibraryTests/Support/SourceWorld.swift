@@ -140,6 +140,8 @@ final class SourceWorld: Sendable {
     final class Claims: SourceOutlet {
         let state = Mutex<(files: [String: FileID], withCopies: Set<FileID>, ended: [FileID])>(([:], [], []))
         let helpers = Mutex<(exist: Bool, areNeeded: Bool, copies: [FileID: Int])>((false, false, [:]))
+        /// The status that a member gets from the site.
+        let outside = Mutex<Int?>(nil)
         let own = NodeID(.zero)
 
         var ended: [FileID] { state.withLock(\.ended) }
@@ -148,6 +150,9 @@ final class SourceWorld: Sendable {
         func stands(_ file: FileID, at key: String) -> Bool { state.withLock { $0.files[key] == file } }
         func tie(_ file: FileID, to reading: OriginReading, of source: String) {}
         func save(_ site: SourceSite?, of source: String) -> Bool { true }
+        func askMember(_ check: SiteCheck) -> (member: String, status: Int)? {
+            outside.withLock(\.self).map { ("ben", $0) }
+        }
         func hasHelpers() -> Bool { helpers.withLock(\.exist) }
         func helpers(with file: FileID) -> Int? { helpers.withLock { $0.copies[file] } }
         func needsHelp(withFileOf length: ByteCount) -> Bool { helpers.withLock(\.areNeeded) }
@@ -179,6 +184,7 @@ final class SourceWorld: Sendable {
         let server: ServerInMemory
         var dataDirectory: String { folder.path }
         let siteSecret = "secret"
+        let ownAddress: IPAddress? = nil
 
         func bucket(_ settings: BucketSettings) -> Bucket {
             Bucket(settings, environment: [:]) { request, _, accepting, sink throws(HTTPClientError) in

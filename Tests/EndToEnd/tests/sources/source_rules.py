@@ -80,6 +80,7 @@ APACHE = {
     "plain": Case(""),
     "password": Case(f"<Directory ROOT/files>\n{BASIC}Require valid-user\n</Directory>", 401),
     "home": Case("<Directory ROOT/files>\nRequire ip 192.168.1.0/24\nRequire local\n</Directory>", 403),
+    "home-and-offices": Case("<Directory ROOT/files>\nRequire ip 91.200.0.0/16\nRequire local\n</Directory>", 403),
     "home-or-password": Case(f"<Location /files>\n{BASIC}Require valid-user\nRequire ip 192.168.1.0/24\nRequire local\n</Location>", 401),
     "banned-home": Case("<Directory ROOT/files>\n<RequireAll>\nRequire all granted\nRequire not ip 192.168.1.0/24\n</RequireAll>\n</Directory>"),
     "hotlinks": Case("<Directory ROOT/files>\nRewriteEngine On\nRewriteCond %{HTTP_REFERER} player\nRewriteRule . - [F]\n</Directory>"),
@@ -178,6 +179,7 @@ def readers(number: int) -> dict[str, dict[str, str]]:
     return {
         "a stranger": {},
         "a reader at home": {"X-Forwarded-For": f"192.168.1.{number}"},
+        "one in an office": {"X-Forwarded-For": f"91.200.{number}.1"},
         "one with the password": {"Authorization": "Basic " + b64encode(b"anna:secret").decode()},
         "one who has signed in": {"Cookie": "session=1"},
         "a player on another site": {"Origin": "https://player.example", "Referer": "https://player.example/"},

@@ -294,13 +294,17 @@ def delay(scene: Scene) -> None:
         scene.get(f"{site.url}/files/{name}")
         return time.perf_counter() - began
 
-    scene.add("downloads", root / "files")
-    with NginxSite(root, scene.node.port, secret=secret(scene.node)) as site, NginxSite(root, scene.node.port, printed="#") as plain:
-        for title, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
-            scene.add("downloads", place)
+    scene.add("earlier", root / "files")
+    printed = output(Release.V0_5.program(), "web-server", "nginx", "--old-links", "--data", str(scene.node.data))
+    with NginxSite(root, scene.node.port, secret=secret(scene.node)) as site, NginxSite(root, 0, printed="#") as plain, NginxSite(root, 0, printed=printed) as old:
+        for title in "folder", "URL":
+            for name, each in ("downloads", site), ("earlier", old):
+                scene.add(name, root / "files" if title == "folder" else f"{each.url}/files/")
             for kind, names in kinds.items():
-                added = statistics.median(seconds(site, name) - seconds(plain, name) for name in names)
-                scene.figures.aim_at_most(f"with a {title} source, {kind} takes longer by", 1000 * added, 2, "ms")
+                times = [[seconds(each, name) for each in (site, old, plain)] for name in names]
+                added, earlier = (1000 * statistics.median(row[column] - row[2] for row in times) for column in (0, 1))
+                scene.figures.aim_at_most(f"with a {title} source, {kind} takes longer by", added, 2, "ms")
+                scene.figures.number("  with the lines of version 0.5.0", earlier, "ms")
 
 
 def crowds(scene: Scene) -> None:
