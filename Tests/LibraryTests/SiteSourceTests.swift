@@ -38,7 +38,6 @@ import Transport
 
     private func publish() async throws {
         for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader)) }
-        try await world.until { await world.paths.isOpen(Self.key) }
         #expect(try await world.read("a.zip") == id && world.posted == [Self.key: id])
     }
 
@@ -70,11 +69,12 @@ import Transport
         #expect(await !world.paths.isOpen(Self.key) && world.posted == [:])
     }
 
-    @Test(arguments: [403, 302, 0]) func `keeps a file to itself that a member does not get`(status: Int) async throws {
+    @Test(arguments: [403, 302, 0]) func `leaves readers from outside to the site if a member does not get the file`(
+        status: Int
+    ) async throws {
         world.claims.outside.withLock { $0 = status }
-        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader)) }
-        let confirmation = try #require(await world.paths.paths[Self.key]?.atSite.confirmation)
-        await confirmation.task.value
+        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await !isTaken(from: reader)) }
+        #expect(try await isTaken(from: "192.168.1.5"))
         #expect(await !world.paths.isOpen(Self.key))
         world.claims.outside.withLock { $0 = 206 }
         world.time.advance(by: .seconds(601))

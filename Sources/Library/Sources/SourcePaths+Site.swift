@@ -17,8 +17,9 @@ extension SourcePaths {
         var readers: [Int] = []
         /// The network of the first stranger who has passed the site's rules.
         var witness: AddressRange?
-        /// Begins when one from another network has done so too.
-        var confirmation: (task: Task<Void, Never>, at: Instant)?
+        /// Whether a member gets the file. It is asked when a reader comes from outside.
+        var confirmation: (task: Task<Bool, Never>, at: Instant)?
+        /// Whether that is so, and a stranger of another network has passed too.
         var isPublic = false
         /// The checks in a row to which the site has given no answer that tells.
         var failures = 0
@@ -39,7 +40,9 @@ extension SourcePaths {
 
     /// How long the site's answers hold for further readers, and for how many different ones.
     private static let memory = (time: Duration.seconds(10), readers: 32)
-    private static let confirmationPause = Duration.seconds(600)
+    private static let confirmationLifetime = Duration.seconds(600)
+    /// The site sends the file itself to a reader for whom the member takes longer.
+    private static let memberPatience = Duration.milliseconds(1500)
     private static let watchInterval = Duration.seconds(15)
     private static let checks = (interval: Duration.seconds(3000), atOnce: 500)
     /// About the most hosts of a site, and the most processes of its web server.
@@ -73,7 +76,7 @@ extension SourcePaths {
             else { return .personal }
             paths[key]?.atSite.readers = (isFresh ? known.readers.suffix(Self.memory.readers) : []) + [reader]
         }
-        if request.checkMark == nil { await note(witness: request, of: key, at: asked) }
+        guard await admits(outsider: request, to: key, at: asked) else { return .refused }
         if let record = paths[key]?.posted?.record, record.mediaType(named: key) != view.mediaType {
             // Other holders send the type of the posting.
             paths[key]?.atSite.isPublic = true
@@ -82,25 +85,25 @@ extension SourcePaths {
         return site == nil ? .unreachable : .taken
     }
 
-    /// The node's own requests may have passed a rule for this machine, and readers one for their offices. A crowd waits a moment for
-    /// the member, since this node would otherwise serve all of it.
-    private func note(witness request: SiteRequest, of key: String, at asked: SourceSite) async {
-        guard let state = paths[key]?.atSite, !isOpen(key) else { return }
-        let network = request.strangersNetwork
-        paths[key]?.atSite.witness = state.witness ?? network
-        let isDue = state.confirmation.map { clock.now() - $0.at > Self.confirmationPause } ?? true
-        if let network, state.witness ?? network != network, isDue {
-            paths[key]?.atSite.confirmation = (Task { await confirm(key, at: asked) }, clock.now())
+    /// The node's own requests may have passed a rule for this machine, also in an application that has not seen the reader. A member is
+    /// a true stranger. If none can ask, the other signs have to do.
+    private func admits(outsider request: SiteRequest, to key: String, at asked: SourceSite) async -> Bool {
+        guard request.checkMark == nil, request.reader?.isPrivate == false, !isOpen(key) else { return true }
+        if paths[key]?.atSite.confirmation.map({ clock.now() - $0.at > Self.confirmationLifetime }) ?? true {
+            let check = SiteCheck(of: asked.host + asked.target(of: key), mark: 0)
+            let task = Task { [outlet] in await [nil, 200, 206].contains(outlet.askMember(check)?.status) }
+            paths[key]?.atSite.confirmation = (task, clock.now())
         }
-        await paths[key]?.atSite.confirmation?.task.wait(until: .now + .seconds(1))
-    }
-
-    /// A member is a true stranger. If none can ask, the other signs have to do.
-    private func confirm(_ key: String, at asked: SourceSite) async {
-        let status = await outlet.askMember(SiteCheck(of: asked.host + asked.target(of: key), mark: 0))?.status
-        if [nil, 200, 206].contains(status), paths[key]?.atSite.confirmation != nil {
-            paths[key]?.atSite.isPublic = true
+        guard await paths[key]?.atSite.confirmation?.task.wait(until: .now + Self.memberPatience)?.get() == true,
+            paths[key]?.atSite.confirmation != nil
+        else { return false }
+        // One reader may have passed a rule for its office.
+        if let network = request.strangersNetwork {
+            let first = paths[key]?.atSite.witness ?? network
+            paths[key]?.atSite.witness = first
+            if first != network { paths[key]?.atSite.isPublic = true }
         }
+        return true
     }
 
     // MARK: Readers elsewhere

@@ -91,7 +91,8 @@ final class SourceService: SourceHost, Service {
     }
 
     func askMember(_ check: SiteCheck) async -> (member: String, status: Int)? {
-        for card in await publisher.inbox.membersToAsk().prefix(2) {
+        let members = await publisher.inbox.ask { $0.membership.members.filter { $0.condition == .alive } } ?? []
+        for card in members.shuffled().prefix(2).map(\.card.value) {
             if let answer = try? await client.ask(check, of: card).get() { return (card.name, Int(answer.status)) }
         }
         return nil
