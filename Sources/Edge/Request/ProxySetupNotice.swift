@@ -39,7 +39,7 @@ public enum ProxySetupNotice: Hashable, Sendable {
         case .local(let address):
             return
                 "Your web server names \(address) as the address of many readers, so this node cannot locate or limit them; "
-                + "if a proxy runs there, let the web server take their addresses from it (nginx: set_real_ip_from \(address); "
+                + "if a proxy runs there that sets X-Forwarded-For itself, let the web server believe it (nginx: set_real_ip_from \(address); "
                 + "real_ip_header X-Forwarded-For; Apache: RemoteIPInternalProxy \(address); Caddy: trusted_proxies static \(address))"
         case .streaming(let address): return "The web server at \(address) no longer buffers whole files."
         case .named(let address):
