@@ -59,6 +59,19 @@ import Testing
         #expect(archive.count { world.holders(of: $0.file).count == 3 } < 1000)
     }
 
+    @Test func `leave the tables of all nodes soon after they have expired`() {
+        var world = World(3, seed: 1)
+        let segments = stream(0..<20, in: &world)
+        world.run(for: .seconds(60)) { world in segments.allSatisfy { world.holders(of: $0).count == 3 } }
+        world.run(for: Posting.segmentLifetime)
+        for node in 0..<3 { world.handle(.wallClock(Sample.wall + (world.now - .zero)), at: node) }
+        world.run(for: .seconds(30))
+        #expect(
+            (0..<3).map { node in segments.count { world.nodes[node].harness.catalogue.files[$0] != nil } } == [
+                0, 0, 0,
+            ])
+    }
+
     @Test func `all go to the same member, which can afford the stream`() throws {
         let chosen = try helpers(lifetime: 200)
         #expect(chosen.count == 1 && !chosen.contains(NodeID(Bytes32(1, 1, 0, 0))))

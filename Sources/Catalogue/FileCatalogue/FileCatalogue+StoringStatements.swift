@@ -138,15 +138,17 @@ extension FileCatalogue {
 
     /// Sets a timer to forget a file that is no longer held, tracked or fetched. Until then, the file's entry counts as
     /// a cached look-up result. The default lifetime is enough to tell the trackers that this node gave the file up. Withdrawn
-    /// files go sooner if they are many, since their entries cannot be packed.
+    /// files go sooner if they are many, since their entries cannot be packed. So do expired segments, to which nothing links.
     mutating func treatAsLookedUp(_ file: FileID, for lifetime: Duration? = nil) {
         guard let entry = files[file], entry.holding == nil, entry.placement == nil, entry.freshUntil == nil,
             entry.revalidation == nil, downloads[file] == nil
         else { return }
         noteListChange(of: entry)
-        let hasEnded = !entry.postings.isEmpty && inForce(entry).isEmpty && isNearTracker(own, of: file)
+        let isOver = inForce(entry).isEmpty
+        let isSegment = !entry.postings.isEmpty && entry.postings.allSatisfy(\.value.isSegment)
+        let hasEnded = isOver && !isSegment && !entry.postings.isEmpty && isNearTracker(own, of: file)
         let isCrowded = entry.postings.isEmpty && files.lookedUpCount > limits.filesPerStep
-        let usual = isCrowded ? Constants.unsettledLifetime : Constants.settledLifetime
+        let usual = isCrowded || isOver && isSegment ? Constants.unsettledLifetime : Constants.settledLifetime
         // The entry is kept at least until `goneUntil`, since clients are told until then that the file is gone.
         let until = max(
             now + (hasEnded ? Constants.endedLifetime : lifetime ?? usual), entry.goneUntil ?? now)
