@@ -16,6 +16,7 @@ import Transport
         world = try SourceWorld(.website)
         id = try world.write(sample(Int(OldLink.leastLength.bytes)), to: "a.zip", age: 9000)
         for host in ["blog.example", "other.example"] { reload(host, as: "1") }
+        world.claims.outside.withLock { $0 = 206 }
     }
 
     private func reload(_ host: String, as worker: String?) {
@@ -25,12 +26,15 @@ import Transport
         }
     }
 
-    private func isTaken(from reader: String, cookie: String? = nil, at host: String = "blog.example") async throws
+    private func isTaken(
+        from reader: String, cookie: String? = nil, at host: String = "blog.example", disk: String = ""
+    ) async throws
         -> Bool
     {
         var request = SiteRequest()
         (request.host, request.name, request.folder) = ("https://\(host):443", "blog.example", "/files")
         (request.target, request.reader) = ("/files/a.zip", IPAddress(reader))
+        request.diskPath = disk
         request.fields = cookie.map { [HeaderField(name: "cookie", value: $0)] } ?? []
         return try await world.paths.outcome(of: request, for: SourcePaths.Wish(key: Self.key, wantsBytes: false))
             == .taken
@@ -81,6 +85,29 @@ import Transport
         try await publish()
     }
 
+    @Test func `makes nothing public while no member can ask, and takes only what the web server has on its disk`()
+        async throws
+    {
+        world.claims.outside.withLock { $0 = nil }
+        #expect(try await !isTaken(from: "91.1.1.1", disk: #filePath + ".missing"))
+        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader, disk: #filePath)) }
+        #expect(await !world.paths.isOpen(Self.key))
+        #expect(await world.paths.problem?.contains("--no-outside-check") == true)
+        world.claims.outside.withLock { $0 = 206 }
+        world.time.advance(by: .seconds(61))
+        try await publish()
+        #expect(await world.paths.problem == nil)
+    }
+
+    @Test(arguments: [(403, false), (0, true), (nil, true)])
+    func `ends it if a later rule refuses a member, but not this machine`(status: Int?, stays: Bool) async throws {
+        try await publish()
+        await world.maintain(after: .seconds(20))
+        world.claims.outside.withLock { $0 = status }
+        await world.maintain(after: .seconds(3400))
+        #expect(await world.paths.isOpen(Self.key) == stays)
+    }
+
     @Test func `ends it soon after a reload`() async throws {
         try await publish()
         await world.maintain(after: .seconds(20))
@@ -103,7 +130,7 @@ import Transport
         let links = ["anna.example", "www.anna.example", "eve.anna.example", "eve.example"].map { host in
             var request = SiteRequest()
             request.host = "https://\(host):443"
-            return SourceSite(request, at: "").link(to: Self.key, beside: "files.anna.example")
+            return SourceSite(request).link(to: Self.key, beside: "files.anna.example")
         }
         #expect(links == ["https://anna.example/a.zip", "https://www.anna.example/a.zip", nil, nil])
     }

@@ -104,7 +104,7 @@ extension Library {
             )
             asked.folder = String(url.path(percentEncoded: true).dropLast(key?.drop { $0 != "/" }.count ?? 0))
         }
-        let site = SourceSite(asked, at: paths.place)
+        let site = SourceSite(asked)
         guard ![404, 410].contains(plain.status) else {
             return ("The site does not have this link; give the link of the folder that the source reads.", true)
         }

@@ -93,6 +93,7 @@ struct LibraryOutlet: SourceOutlet {
                 all[source] = site
                 try database.set(String(decoding: JSONEncoder().encode(all), as: UTF8.self), for: .sourceSites)
             }
+            library.sources.remember(site, of: source)
         }
     }
 

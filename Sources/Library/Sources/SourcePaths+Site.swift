@@ -1,5 +1,6 @@
 import Claims
 import Edge
+import Foundation
 import Operations
 import Primitives
 import Storage
@@ -17,8 +18,8 @@ extension SourcePaths {
         var readers: [Int] = []
         /// The network of the first stranger who has passed the site's rules.
         var witness: AddressRange?
-        /// Whether a member gets the file. It is asked when a reader comes from outside.
-        var confirmation: (task: Task<Bool, Never>, at: Instant)?
+        /// The status that a member gets, if one can ask. It is asked when a reader comes from outside.
+        var confirmation: (task: Task<Int?, Never>, until: Instant)?
         /// Whether that is so, and a stranger of another network has passed too.
         var isPublic = false
         /// The checks in a row to which the site has given no answer that tells.
@@ -36,11 +37,17 @@ extension SourcePaths {
         var savedAt: Instant?
         /// When the site last used lines that have to be printed again.
         var outdatedAt: Instant?
+        /// When a reader last lost something because no member could ask.
+        var unconfirmedAt: Instant?
+        /// When a member last asked again for a public file of each folder.
+        var folders: [Substring: Instant] = [:]
+        var rechecks = TokenBucket()
     }
 
     /// How long the site's answers hold for further readers, and for how many different ones.
     private static let memory = (time: Duration.seconds(10), readers: 32)
-    private static let confirmationLifetime = Duration.seconds(600)
+    private static let confirmationLifetime = (answered: Duration.seconds(600), missing: Duration.seconds(60))
+    private static let recheckRate = TokenRate(burst: 200, every: .seconds(60))
     /// The site sends the file itself to a reader for whom the member takes longer.
     private static let memberPatience = Duration.milliseconds(1500)
     private static let watchInterval = Duration.seconds(15)
@@ -53,7 +60,7 @@ extension SourcePaths {
 
     /// Large files are taken if this node can send exactly what the site would. Any file shows that the source has a site.
     func outcome(of request: SiteRequest, for wish: Wish) async throws -> SiteOutcome {
-        let (key, asked, sender) = (wish.key, SourceSite(request, at: place), try await senderBySize(for: wish))
+        let (key, asked, sender) = (wish.key, SourceSite(request), try await senderBySize(for: wish))
         if sender == .site, site == nil, mayAsk {
             watch.askedAt = clock.now()
             if await hasLines(asked) { await check(key, at: asked) }
@@ -86,24 +93,36 @@ extension SourcePaths {
     }
 
     /// The node's own requests may have passed a rule for this machine, also in an application that has not seen the reader. A member is
-    /// a true stranger. If none can ask, the other signs have to do.
+    /// a true stranger. If none can ask, the reader gets only what the web server itself would have sent, and nothing becomes public.
     private func admits(outsider request: SiteRequest, to key: String, at asked: SourceSite) async -> Bool {
         guard request.checkMark == nil, request.reader?.isPrivate == false, !isOpen(key) else { return true }
-        if paths[key]?.atSite.confirmation.map({ clock.now() - $0.at > Self.confirmationLifetime }) ?? true {
-            let check = SiteCheck(of: asked.host + asked.target(of: key), mark: 0)
-            let task = Task { [outlet] in await [nil, 200, 206].contains(outlet.askMember(check)?.status) }
-            paths[key]?.atSite.confirmation = (task, clock.now())
+        if paths[key]?.atSite.confirmation.map({ $0.until < clock.now() }) ?? true {
+            paths[key]?.atSite.confirmation = (
+                Task { await statusOutside(of: key, at: asked) }, clock.now() + Self.confirmationLifetime.answered
+            )
         }
-        guard await paths[key]?.atSite.confirmation?.task.wait(until: .now + Self.memberPatience)?.get() == true,
-            paths[key]?.atSite.confirmation != nil
+        guard let answer = await paths[key]?.atSite.confirmation?.task.wait(until: .now + Self.memberPatience),
+            let until = paths[key]?.atSite.confirmation?.until, [nil, 200, 206].contains(answer.get())
         else { return false }
         // One reader may have passed a rule for its office.
-        if let network = request.strangersNetwork {
-            let first = paths[key]?.atSite.witness ?? network
-            paths[key]?.atSite.witness = first
-            if first != network { paths[key]?.atSite.isPublic = true }
+        let first = paths[key]?.atSite.witness ?? request.strangersNetwork
+        let isSecond = request.strangersNetwork.map { $0 != first } == true
+        paths[key]?.atSite.witness = first
+        guard answer.get() == nil else {
+            if isSecond { paths[key]?.atSite.isPublic = true }
+            watch.unconfirmedAt = nil
+            return true
         }
-        return true
+        paths[key]?.atSite.confirmation?.until = min(until, clock.now() + Self.confirmationLifetime.missing)
+        let isOnDisk = request.diskPath.hasPrefix("/") && access(request.diskPath, F_OK) == 0
+        if await outlet.hasHelpers() && isSecond || !isOnDisk { watch.unconfirmedAt = clock.now() }
+        return isOnDisk
+    }
+
+    /// Nil if no member can ask.
+    private func statusOutside(of key: String, at site: SourceSite) async -> Int? {
+        guard pieces.source.outsideCheck != false else { return 200 }
+        return await outlet.askMember(SiteCheck(of: site.host + site.target(of: key), mark: 0))?.status
     }
 
     // MARK: Readers elsewhere
@@ -117,7 +136,14 @@ extension SourcePaths {
     func noteOutdatedLines() { watch.outdatedAt = clock.now() }
 
     var siteProblem: String? {
-        guard let time = watch.outdatedAt, clock.now() - time < Self.hour else { return nil }
+        func isRecent(_ time: Instant?) -> Bool { time.map { clock.now() - $0 < Self.hour } == true }
+        guard isRecent(watch.outdatedAt) else {
+            guard isRecent(watch.unconfirmedAt), pieces.source.outsideCheck != false else { return nil }
+            return
+                "Old links to the source “\(name)” get no help, since no member has confirmed that its files are public; that needs "
+                + "one of version 0.6, and a site at this node's address. If the site has no rules that go by a reader's address, "
+                + "add the source again with --no-outside-check."
+        }
         return "The lines that hand old links to the source “\(name)” are outdated; print them again with "
             + "`\(program) web-server <nginx, apache or caddy> --old-links`, and then run `\(program) source check \(name) <link>`."
     }
@@ -194,12 +220,29 @@ extension SourcePaths {
             path.isOpen && path.atSite.checkedAt.map { $0 < changedAt ?? $0 || now - $0 > Self.checks.interval } ?? true
         }
         watch.askedAt = now
-        for (key, path) in due.sorted(by: { $0.value.usedAt > $1.value.usedAt }).prefix(Self.checks.atOnce)
+        let chosen = due.sorted { $0.value.usedAt > $1.value.usedAt }.prefix(Self.checks.atOnce)
+        for (key, path) in chosen
         where await check(key, at: path.atSite.site ?? site) == .unreachable {
             // A web server that is down closes nothing, but one that runs may refuse a file with an error, or without a word.
             guard lines != nil else { return }
             paths[key]?.atSite.failures += 1
             if path.atSite.failures > 0 { await withdraw(key) }
+        }
+        await followOutside(chosen.map(\.key), at: site)
+    }
+
+    /// A new rule may admit this machine. Members pay for their requests, so one file stands for its folder.
+    private func followOutside(_ keys: [String], at site: SourceSite) async {
+        func folder(of key: String) -> Substring { key[...(key.lastIndex(of: "/") ?? key.startIndex)] }
+        let (now, changedAt) = (clock.now(), watch.changedAt)
+        watch.folders = watch.folders.filter { $1 >= changedAt ?? $1 && now - $1 < Self.checks.interval }
+        for key in keys where isOpen(key) && watch.folders[folder(of: key)] == nil {
+            guard watch.rechecks.spend(Self.recheckRate, at: now),
+                let status = await statusOutside(of: key, at: paths[key]?.atSite.site ?? site)
+            else { return }
+            watch.folders[folder(of: key)] = now
+            guard (300..<429).contains(status) else { continue }
+            for other in paths.keys where folder(of: other) == folder(of: key) { await withdraw(other) }
         }
     }
 }

@@ -98,7 +98,7 @@ actor SourcePaths {
         _ pieces: SourcePieces, records: [String: SourceRecord], site: SourceSite? = nil, outlet: any SourceOutlet,
         clock: SourceClock
     ) {
-        self.site = site?.place == pieces.source.place ? site : nil
+        self.site = site
         (self.pieces, place, self.outlet, self.clock) = (pieces, pieces.source.place, outlet, clock)
         paths = records.mapValues { record in
             Path(

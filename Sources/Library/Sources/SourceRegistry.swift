@@ -20,6 +20,8 @@ public final class SourceRegistry: Sendable {
         var outlet: LibraryOutlet?
         var pieces: [String: SourcePieces] = [:]
         var paths: [String: SourcePaths] = [:]
+        /// A source stays behind its site when it gets another place.
+        var sites: [String: SourceSite] = [:]
         /// They have claims to end.
         var retired: [SourcePaths] = []
         var maintained: Set<String> = []
@@ -74,6 +76,8 @@ public final class SourceRegistry: Sendable {
         state.withLock(\.host).map { Secret.isEqual(text, $0.siteSecret) } == true
     }
 
+    func remember(_ site: SourceSite?, of name: String) { state.withLock { $0.sites[name] = site } }
+
     func siblings(of name: String) -> [String] { state.withLock(\.host)?.siblings(of: name) ?? [] }
 
     // MARK: Following the settings
@@ -100,7 +104,8 @@ public final class SourceRegistry: Sendable {
                 state.paths[name] = nil
             }
             for (name, pieces) in all where state.paths[name] == nil {
-                state.paths[name] = SourcePaths(pieces, records: [:], outlet: outlet, clock: clock)
+                state.paths[name] = SourcePaths(
+                    pieces, records: [:], site: state.sites[name], outlet: outlet, clock: clock)
             }
         }
         host.folder.removeCaches(except: all.keys + otherCaches.withLock(\.self))
@@ -123,7 +128,7 @@ public final class SourceRegistry: Sendable {
         let sites = try await library.database.perform { try $0.sourceSites() }
         await followSettings()
         let all = state.withLock { [records] state in
-            state.outlet = outlet
+            (state.outlet, state.sites) = (outlet, sites)
             state.paths = state.pieces.mapValues {
                 SourcePaths($0, records: records[$0.name] ?? [:], site: sites[$0.name], outlet: outlet, clock: clock)
             }

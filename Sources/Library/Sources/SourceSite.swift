@@ -7,8 +7,6 @@ import Transport
 
 /// The existing site that hands a source's files over. See Sources/Decisions/0073-Old-links.md.
 struct SourceSite: Codable, Hashable, Sendable {
-    /// `Source.place`
-    let place: String
     /// See `SiteRequest`.
     let host: String
     let name: String
@@ -22,8 +20,8 @@ struct SourceSite: Codable, Hashable, Sendable {
     /// No rule for this machine and no rate limit knows these addresses.
     private static let loopback: ClosedRange<UInt32> = 0x7F10_0000...0x7FEF_FFFF
 
-    init(_ request: SiteRequest, at place: String) {
-        (self.place, host, name, folder) = (place, request.host, request.name, request.folder)
+    init(_ request: SiteRequest) {
+        (host, name, folder) = (request.host, request.name, request.folder)
         server = if let address = request.server, case .v4 = address { "\(address)" } else { "127.0.0.1" }
     }
 

@@ -35,6 +35,8 @@ public struct Source: Codable, Equatable, Sendable {
     public var lifetime: Int64?
     /// True if it has live streams in the format HLS.
     public var live: Bool?
+    /// False if no member has to confirm that its site gives a file to strangers.
+    public var outsideCheck: Bool?
 
     public enum Cookies: String, Codable, Sendable { case ignore, refuse }
 

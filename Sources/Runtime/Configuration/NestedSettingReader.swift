@@ -64,7 +64,10 @@ struct NestedSettingReader {
         var sources: [String: Source] = [:]
         for (name, node) in reader.node.mapping?.isEmpty == true ? [] : try reader.entries(among: nil) {
             let source = try Self(key: reader.key, node: node, line: node.line, path: reader.path).source(
-                among: ["folder", "url", "index", "cookies", "follow", "query", "embed", "lifetime", "live"]
+                among: [
+                    "folder", "url", "index", "cookies", "follow", "query", "embed", "lifetime", "live",
+                    "outside-check",
+                ]
                     + bucketParts)
             if let complaint = source.complaint(as: name) { throw reader.error(node.line, complaint) }
             sources[name] = source
@@ -104,6 +107,7 @@ struct NestedSettingReader {
             case "region": source.region = try one(value) { $0 }
             case "free": source.free = try flag(value)
             case "live": source.live = try flag(value)
+            case "outside-check": source.outsideCheck = try flag(value)
             case "cache":
                 source.cache = try one(
                     value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")

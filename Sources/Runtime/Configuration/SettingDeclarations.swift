@@ -404,7 +404,8 @@ public struct SettingDeclarations: Sendable {
             + "the other parts of 'store'. Of a website or a bucket, the node keeps as much on its disk as 'cache' "
             + "allows, or 2GB. 'index: false' turns off the pages that list a folder's files. 'embed' names the "
             + "only other sites that may use the files, and 'lifetime' says how long browsers may keep them. "
-            + "'live: true' is for live streams in the format HLS. Three "
+            + "'live: true' is for live streams in the format HLS. 'outside-check: false' lets old links get copies "
+            + "although no member has tried them. Three "
             + "parts are only for a 'url': 'cookies: ignore' shares files although they come with a cookie, "
             + "'follow' names the hosts to which the website may redirect, and 'query: true' says that a link with "
             + "another query is another file. Default: none.")

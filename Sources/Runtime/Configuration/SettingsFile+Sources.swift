@@ -35,6 +35,7 @@ extension SettingsFile {
             ("follow", source.follow.map(list)),
             ("query", source.query?.description), ("embed", source.embed.map(list)),
             ("lifetime", source.lifetime.map { "\($0)s" }), ("live", source.live?.description),
+            ("outside-check", source.outsideCheck?.description),
         ]
         .compactMap { word, value in value.map { "\(word): \($0)" } }.joined(separator: ", ")
     }

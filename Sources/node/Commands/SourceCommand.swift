@@ -95,6 +95,11 @@ struct SourceCommand: AsyncParsableCommand {
         var lifetime: String?
         @Flag(help: "It has live streams in the format HLS: keep playlists fresh, and copy segments as they appear.")
         var live = false
+        @Flag(
+            help:
+                "For old links: the site has no rules that go by a reader's address, so no member has to try its files."
+        )
+        var noOutsideCheck = false
 
         @OptionGroup var commonOptions: CommonOptions
 
@@ -126,6 +131,7 @@ struct SourceCommand: AsyncParsableCommand {
                 noIndex ? false : nil, ignoreCookies ? .ignore : nil, query ? true : nil
             )
             (source.follow, source.embed, source.live) = (Self.hosts(follow), Self.hosts(embed), live ? true : nil)
+            source.outsideCheck = noOutsideCheck ? false : nil
             (source.endpoint, source.region, source.free) = (endpoint, region, free ? true : nil)
             if let keys, access(keys, F_OK) != 0, errno != EACCES {
                 throw CommandError("--keys names no file; write the keys into one, and give its path.")
