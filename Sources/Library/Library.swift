@@ -164,7 +164,12 @@ public final class Library: Sendable {
             }
         }
         try await uploads.removeStrayFiles(isStarting: false)
-        try await database.perform { try $0.removeEndedClaims(madeBefore: now + (.zero - Self.endedLinkMemory)) }
+        try await database.perform {
+            try $0.removeEndedClaims(madeBefore: now + (.zero - Self.endedLinkMemory))
+            try $0.forgetUnusedSpellings()
+            // Members report their counts within hours.
+            try $0.forgetEndedPaths(before: now + .seconds(-2 * 86_400))
+        }
     }
 
     /// Withdraws what would be withdrawn later, when the members can no longer be told.

@@ -205,11 +205,24 @@ struct TreeTests {
         #expect(!site.library.vouchesForOthers(file, length: length))
     }
 
-    @Test func `has a page with dates, checksums and thanks, which links only to its entries`() async throws {
+    @Test func `has no limit on index pages but that of files, and no date that hides what is below`() async throws {
+        try await change(["d/a": stage("abc")])
+        var statuses: Set<HTTPStatus> = []
+        for _ in 0..<4100 {
+            let since = ["If-Modified-Since": Feed.date(NodeInMemory.now)]
+            statuses.insert(try await site.visitor.request("GET", "/paul/d/", [], since).status)
+        }
+        #expect(statuses == [.ok])
+    }
+
+    @Test func `has a page with dates, checksums and thanks, which gives programs only links to its entries`()
+        async throws
+    {
         let file = try await stage("abc")
         try await change(["d/1.10.zip": file, "d/1.9.zip": file, "d/2.0/a": file, "d/2.0-rc1/a": file])
         site.library.readAppeal { Appeal(url: "http://a.example", thanking: [("ben", nil), ("carl", "otto")]) }
-        let page = try await site.visitor.page("/paul/d/").text
+        #expect(try await site.visitor.page("/paul/d/").text.contains(#"href="/-/page?path=paul/d/1.9.zip""#))
+        let page = try await site.visitor.request("GET", "/paul/d/", [], ["Accept": "*/*"]).text
         let links = page.matches(of: /<a [^>]*href="([^"]+)"/).map(\.1)
         #expect(links == ["/", "../", "2.0-rc1/", "2.0/", "1.9.zip", "1.10.zip"])
         for part in [

@@ -59,7 +59,8 @@ import Transport
             try await get(link, into: directory)
             #expect(try read(directory) == Self.content)
             #expect(holders.allSatisfy { $0.bytesSent > 0 })
-            #expect(holders.reduce(0) { $0 + $1.bytesSent } == Self.content.count)
+            // One more byte tells a holder to count the download.
+            #expect(holders.reduce(0) { $0 + $1.bytesSent } == Self.content.count + 1)
             #expect(try FileManager.default.contentsOfDirectory(atPath: directory) == ["夏 祭り.mp4"])
         }
     }

@@ -151,6 +151,7 @@ extension ReaderDownload {
             userAgent: head.only("user-agent").map(head.text) ?? "")
         name = request.isForWebSeed ? request.link.nameOfSeededFile : request.link.name
         (account, path, traits) = (request.resource.account, request.resource.path, head.traits)
+        pathMark = request.resource.pathMark.map { ($0, request.link.isAtPath) }
         isLikeCheck =
             request.isLinkCheck
             || traits.contains(.mayAudit) && PeerClient.fitsAudit(bytes) && head.queryValue("via") != nil

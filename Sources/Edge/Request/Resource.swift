@@ -7,7 +7,7 @@ import Transport
 /// A file as one request has reached it: by which link, at whose cost, within which budget, and with which validators. It is found
 /// once, and all further steps read it.
 final class Resource: Sendable {
-    /// The `ETag` and the date of a source's path.
+    /// The `ETag` and the date of a path.
     struct Version: Equatable {
         let tag: FileID
         let modified: Int64
@@ -22,6 +22,8 @@ final class Resource: Sendable {
     let account: String?
     let since: Int64?
     let version: Version?
+    /// See `PathFile.mark`.
+    let pathMark: UInt64?
     /// See `PathFile.fields`. At a link, they are those that a redirect has brought along.
     let fields: [String: String]
     /// The `Cache-Control` of the site whose link has led here.
@@ -45,13 +47,14 @@ final class Resource: Sendable {
         case .link, .supported:
             (account, since, version) = (head.publishingAccount, head.namedSince, head.version(in: "is"))
             fields = version == nil ? [:] : head.fieldsOfOrigin
+            pathMark = head.node(in: "for")?.word
         case .stableName(let named):
             (account, since, version, isPermitted) = (named.account, named.since(ifPostedAt: file.postedAt), nil, true)
-            fields = [:]
+            (fields, pathMark) = ([:], nil)
         case .path(let path):
             (account, since, isPermitted) = (path.ownerInLinks, path.modified, !path.isOfMember)
             version = path.tag.map { Version(tag: $0, modified: path.modified) }
-            fields = path.fields
+            (fields, pathMark) = (path.fields, path.mark)
         }
         siteCaching = version == nil || link.isAtPath || link.key != nil ? nil : head.travellingValue("cache")
         let hasBudget = signer == nil && shared.services.budgets?.isEmpty == false

@@ -37,6 +37,10 @@ struct Redirect {
     /// The rest of the head, without the field `Connection` and the empty line.
     fileprivate func writeEnd(into buffer: inout ByteBuffer) {
         if let version = resource.version { buffer.writeString("&is=\(version.tag).\(version.modified)") }
+        if let mark = resource.pathMark {
+            buffer.writeStaticString("&for=")
+            buffer.write(hexadecimal: mark)
+        }
         for field in PathFile.travellingFields {
             guard let value = resource.fields[field.name] else { continue }
             buffer.writeString("&\(field.parameter)=")
@@ -107,7 +111,9 @@ struct RedirectTexts {
             SeededGenerator.mix(resource.link.file.bytes.words.0 ^ redirect.holder.word),
             redirect.time.milliseconds / 1000
         )
-        let isUsual = redirect.tried.isEmpty && !redirect.isForPart && redirect.path == nil && resource.version == nil
+        let isUsual =
+            redirect.tried.isEmpty && !redirect.isForPart && redirect.path == nil && resource.version == nil
+            && resource.pathMark == nil
         if isUsual, let text = texts[key], text.fits(redirect, in: second) {
             return text.bytes.withUnsafeBytes { bytes in
                 buffer.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[..<text.gap]))

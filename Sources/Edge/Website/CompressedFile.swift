@@ -51,6 +51,7 @@ extension Resource {
     /// Whether some readers get it compressed.
     var mayBeCompressed: Bool {
         version != nil && CompressedFile.lengths.contains(file.length) && home == nil
+            && (path == nil || path?.source != nil)
             && path?.fields["Content-Encoding"] == nil && ContentHeaders(of: self).isCompressible
     }
 }

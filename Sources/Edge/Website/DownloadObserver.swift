@@ -51,6 +51,8 @@ public struct ReaderDownload: Sendable {
     public var isLikeCheck = false
     /// Set if the reader has asked for a path of a tree or a source.
     public var path: PathFile?
+    /// See `PathFile.mark`. Anybody can write one into a link, so it is sure only if this node has found the path.
+    public var pathMark: (value: UInt64, isSure: Bool)?
     /// Nil if this node sends the bytes.
     public var mirror: NodeID?
 

@@ -17,6 +17,13 @@ public struct PathRequest: Sendable {
 }
 
 extension PathRequest {
+    /// A look-up for a page about the file.
+    public init(_ segments: [String], encoded: String, for request: WebRequest) {
+        self.init(
+            segments: segments, encodedPath: encoded, head: request.head, client: request.household.first, connection: 0
+        )
+    }
+
     /// A look-up by this machine, which wants no bytes.
     public init(lookingUp request: SiteRequest) {
         var head = HTTPRequestHead()
@@ -76,6 +83,8 @@ public struct PathFile: Sendable {
     public var source: String?
     /// The parameter `by` for redirects and for counting, if another owner has the plain link.
     public var ownerInLinks: String?
+    /// The parameter `for`, by which all holders count its downloads for this path.
+    public var mark: UInt64?
 
     /// Whether another node has named the file. It may name any, so the file's own claims decide who gets it.
     public var isOfMember = false

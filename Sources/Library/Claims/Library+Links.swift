@@ -21,7 +21,18 @@ extension Library: PublishingOperations {
 
     public func claims(on file: FileID) async throws -> [ClaimView] {
         let (claims, snapshot) = try await (liveClaims(on: file), node.current())
-        return read { records in claims.map { ClaimView($0, records, snapshot) } }
+        let kept = try await database.perform { database in
+            try claims.map {
+                $0.kind == .path && !$0.key.isEmpty ? try database.treeFiles(of: $0.owner.name ?? "", at: $0.key) : []
+            }
+        }
+        return zip(claims, kept).map { claim, files in
+            var view = read { ClaimView(claim, $0, snapshot) }
+            guard let own = files.first(where: { $0.file == file }), !own.isCurrent else { return view }
+            view.expires = min(view.expires ?? .latest, own.keptUntil)
+            if own != files.first { view.isReplaced = true }
+            return view
+        }
     }
 
     public func hastenCopies(of file: FileID) async throws {
@@ -41,7 +52,9 @@ extension Library: PublishingOperations {
                 throw AdminError(
                     .gone, "This name has ended already; `\(program) show \(file)` lists the file's other names.")
             }
-            for claim in meant { try change.withdraw(claim) }
+            let replaced = try meant.flatMap(change.claims(replacedBy:))
+            for claim in meant + replaced { try change.withdraw(claim) }
+            change.heldWithdrawals? += replaced.map { HeldWithdrawal(of: $0, at: now) }
             change.heldWithdrawals? +=
                 request.endsEverything
                 ? [HeldWithdrawal(ofAllClaimsOn: file, at: now)] : meant.map { HeldWithdrawal(of: $0, at: now) }
@@ -52,6 +65,11 @@ extension Library: PublishingOperations {
             }
             let paths = try change.endPathsWithTheirPublications()
             return (meant.sorted { $0.since < $1.since } + others + paths).map { ClaimView($0, before, snapshot) }
+                + replaced.map { claim in
+                    var view = ClaimView(claim, before, snapshot)
+                    (view.isReplaced, view.file) = (true, claim.file)
+                    return view
+                }
         }
     }
 
@@ -259,7 +277,7 @@ extension Transaction {
 }
 
 extension ClaimView {
-    fileprivate init(_ claim: Claim, _ records: Records, _ snapshot: NodeSnapshot) {
+    init(_ claim: Claim, _ records: Records, _ snapshot: NodeSnapshot) {
         let (kind, name): (Kind, String) =
             switch claim.kind {
             case .link: (.link, claim.name)

@@ -119,7 +119,7 @@ extension Library {
         let permit = permit(for: found.file, at: name)
         if let reason = permit.access.refusal { throw HTTPError(reason) }
         var file = PathFile(.posted(found.file), modified: found.modified, account: account)
-        file.ownerInLinks = permit.ownerInLinks
+        (file.ownerInLinks, file.tag, file.mark) = (permit.ownerInLinks, found.file, TreePath.mark(of: "\(name)"))
         if found.length <= PathFile.smallLimit {
             file.note = { [self] in
                 guard case .refused = $0 else { return }
@@ -157,9 +157,21 @@ extension Library {
     /// For the files whose plain links are withdrawn, a value of `by` that works.
     public var ownersOfRemainingLinks: [FileID: String] { store.readIndex { $0.remainingOwners } }
 
-    /// The ID under which the downloads of a file are counted for an account or a source.
-    public func statisticsID(of file: FileID, for name: String) -> FileID {
-        file.statisticsID(for: ownerInLinks(to: file, of: name))
+    /// For the paths that may have downloads, the IDs under which these are counted, also for their earlier files. What has come by
+    /// a file's link counts for its publication, or else for its first path.
+    /// - Parameter owner: nil for all accounts and sources.
+    public func statisticsIDs(ofPathsOf owner: String?) async throws -> [String: Set<FileID>] {
+        let (claims, ended) = try await database.perform {
+            try ($0.countedClaims(ofPathsOf: owner), $0.endedPaths(of: owner))
+        }
+        let all = claims.compactMap { claim in claim.fullPath.map { CountedPath($0, of: claim) } } + ended
+        var (ids, taken) = ([String: Set<FileID>](), read { Set($0.index.statisticsIDs) })
+        for each in all.sorted(by: { ($0.since, $0.path) < ($1.since, $1.path) }) {
+            let plain = each.file.statisticsID(for: each.namesOwner ? TreePath.segments(of: each.path).first : nil)
+            ids[each.path, default: []].insert(each.file.statisticsID(atPathMarked: TreePath.mark(of: each.path)))
+            if taken.insert(plain).inserted { ids[each.path]?.insert(plain) }
+        }
+        return ids
     }
 
     /// The file whose downloads or budget are counted under this ID.

@@ -56,6 +56,7 @@ struct Transaction {
     mutating func release(_ file: FileID, by owner: Claim.Owner, _ kind: Claim.Kind, key: String) throws {
         guard let claim = try database.claim(on: file, by: owner, kind, key: key) else { return }
         try remove(claim)
+        try noteEnd(of: claim)
         if try database.isClaimed(file, butNotBy: owner, kind) { try withdraw(claim) }
     }
 
@@ -64,6 +65,13 @@ struct Transaction {
         var ended = claim
         ended.isWithdrawn = true
         try save(ended)
+        try noteEnd(of: claim)
+    }
+
+    /// A path keeps the counts of its earlier files. Those of a stream's segments are counted together.
+    private func noteEnd(of claim: Claim) throws {
+        guard let path = claim.fullPath, claim.kind == .path || claim.terms.expires == nil else { return }
+        try database.note(ended: CountedPath(path, of: claim), at: now)
     }
 
     /// Called once, at the end.

@@ -33,6 +33,9 @@ public struct MemberShelf: Sendable {
         throw Self.silence
     }
 
+    /// The publisher's URL, if it answers.
+    public func answeringURL() async -> String? { await node.url(ofAnswering: publisher) }
+
     private static let silence = HTTPError(
         .unavailable, "The publisher of this file does not answer now.", pause: .seconds(30))
 
@@ -51,8 +54,10 @@ public struct MemberShelf: Sendable {
         if value != nil, files.isEmpty, await node.url(ofAnswering: publisher) == nil { throw Self.silence }
         guard let latest = files.first, latest.keptUntil > now else { return nil }
         let version = library.trees.version(for: request, current: current, at: now)
-        return try await file(
-            files.first { $0.versions.contains(version) && $0.keptUntil > now } ?? latest, at: request)
+        let content = files.first { $0.versions.contains(version) && $0.keptUntil > now } ?? latest
+        var file = try await file(content, at: request)
+        if !owner.isSource { file.tag = content.file }
+        return file
     }
 
     private func file(_ content: NamedContent, at request: PathRequest) async throws -> PathFile {

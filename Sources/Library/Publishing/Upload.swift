@@ -16,7 +16,7 @@ public struct Upload: StoredRecord {
     public var length: ByteCount
     /// How many bytes are safely on the disk.
     public var offset: Int64 = 0
-    /// Identifies the file on the browser's disk, so that the upload can continue when the same file is chosen again.
+    /// Identifies the file on the sender's disk, so that the upload can continue when the same file is chosen again.
     public var fingerprint = ""
     /// The field that has the file, if it comes in a form.
     public var field: String?

@@ -19,14 +19,19 @@ public struct FolderChoices: Sendable {
     /// Makes the choices that come with a folder's list, and then the change without the excluded files.
     public func apply(_ list: TreeChange) async throws -> TreeView {
         let account = list.folder.account
-        let remarks = try await choose(list.choices, for: account, at: nil)
-        let choices = library.read { $0.choices(of: account) }
+        let remarks = list.isDry ? [] : try await choose(list.choices, for: account, at: nil)
+        let choices = library.read { $0.choices(of: account) } + (list.isDry ? list.choices : [])
         let excluded =
             choices.allSatisfy(\.isIncluded)
             ? [] : list.files.keys.filter { choices.includes("\(account)/\($0)") == false }
         var change = list
         for path in excluded { change.files[path] = nil }
         var view = try await library.apply(change)
+        if list.isDry, list.choices.contains(where: { !$0.isIncluded }) {
+            let ended = try await treePaths(of: account).filter { list.choices.includes($0) == false }
+            let all = Set(ended + (view.deletedPaths ?? []))
+            (view.deleted, view.deletedPaths) = (all.count, all.sorted())
+        }
         view.excluded = excluded.isEmpty ? nil : excluded.sorted().map { "\(account)/\($0)" }
         view.choices = choices.isEmpty ? nil : choices
         view.withdrawalRemarks = remarks.isEmpty ? nil : remarks

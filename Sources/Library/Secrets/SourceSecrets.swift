@@ -43,6 +43,10 @@ final class SourceSecrets: Sendable {
         }
     }
 
+    var opening: SourceFolder.Opening {
+        { [self] in lookUp(source, folder).choices.opens($0, in: source, isFolder: $1) }
+    }
+
     /// Whether a folder has no index page, and is in none. The names of its subfolders may be secret too.
     func hides(folder segments: [String]) -> Bool {
         guard Privacy.privateFolder(among: segments) != nil else { return false }

@@ -1,7 +1,7 @@
 import Claims
 public import Edge
 import Foundation
-import Operations
+public import Operations
 public import Primitives
 import Routing
 public import Storage
@@ -41,6 +41,25 @@ extension Library: PathBackend {
         if let link = await siteLink(for: request) { return PathFile(.atSite(link), modified: 0) }
         if let absence { throw absence }
         return nil
+    }
+
+    /// The link of the file at a path, which is posted if it has not been yet. Its node is empty.
+    public func link(at segments: [String], for request: WebRequest) async throws -> FileLink {
+        let encoded = "/" + TreePath.encoded(segments.joined(separator: "/"))
+        guard segments.count > 1,
+            let file = try await find(PathRequest(segments, encoded: encoded, for: request), mustBePosted: true),
+            case .posted(let id) = file.content
+        else { throw HTTPError.notFound }
+        var link = FileLink(node: "", file: id, name: segments[segments.count - 1])
+        link.account = file.ownerInLinks
+        return link
+    }
+
+    /// The first path that a link's owner has for a file, unless its source has no index pages.
+    public func listedPath(of file: FileID, by account: String?) async throws -> String? {
+        try await liveClaims(on: file).lazy.filter { [sources] in
+            $0.ownerInLinks == account && sources.settings[$0.owner.name ?? ""]?.index != false
+        }.compactMap(\.fullPath).first
     }
 
     private func find(_ request: PathRequest, mustBePosted: Bool) async throws -> PathFile? {
@@ -164,7 +183,7 @@ extension Library: PathBackend {
     public func entries(ofSourceAt segments: [String], limit: Int) async throws -> [FolderEntry]? {
         let (paths, folder) = (try await sources.paths(of: segments[0]), Array(segments.dropFirst()))
         guard paths.pieces.source.index != false, await paths.site == nil, folder.allSatisfy(\.isPrintable),
-            Privacy(ofPath: folder, isFolder: true) == nil
+            paths.pieces.source.folder != nil || Privacy(ofPath: folder, isFolder: true) == nil
         else { return nil }
         do {
             guard let entries = try await paths.pieces.origin.list(folder, limit: limit) else { return nil }

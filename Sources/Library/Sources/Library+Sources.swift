@@ -20,17 +20,6 @@ extension Library {
         await sources.detach()
     }
 
-    /// The posted files of all sources, with the IDs under which their downloads are counted.
-    public func sourcePaths() async -> [(path: String, file: FileID)] {
-        var all: [(path: String, file: FileID)] = []
-        for paths in sources.all {
-            all += await paths.records.map {
-                (PercentEncoding.decode($0) ?? $0, statisticsID(of: $1.file, for: paths.name))
-            }
-        }
-        return all.sorted { $0 < $1 }
-    }
-
     /// Adds, replaces or removes a source.
     /// - Returns: the source as it is now, or was.
     public func change(_ request: SourceRequest) async throws -> Source {
@@ -74,7 +63,7 @@ extension Library {
             view.siblings = sources.siblings(of: name)
             if let shared = snapshot.facts.networkURL, view.siblings != [] { view.link = "\(shared)/\(name)/" }
         }
-        let ids = records.filter { $0.expires == nil }.map { statisticsID(of: $0.file, for: name) }
+        let ids = Array(try await statisticsIDs(ofPathsOf: name).values.joined())
         return (view, ids + (source.live == true ? [FileID(segmentsOf: own)] : []))
     }
 

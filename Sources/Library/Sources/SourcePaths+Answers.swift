@@ -46,7 +46,7 @@ extension SourcePaths {
             file.describe(posted.record.origin, with: ownFields(of: posted.record.origin, at: key))
             file.note = watcher(of: key, posted.demand, posted.record.length, nil)
         }
-        file.source = name
+        (file.source, file.mark) = (name, TreePath.mark(of: TreePath.composed([name] + Self.segments(of: key))))
         let view = paths[key]?.atSite.view
         file.mediaType = view?.mediaType ?? paths[key]?.posted?.record.siteType ?? file.mediaType
         if wish.isFromSite, let view {

@@ -31,6 +31,7 @@ public final class SourceRegistry: Sendable {
     let clock: SourceClock
     let limits = QuestionLimits()
     let texts = CompressedTexts()
+    let digests = SourceDigests()
     /// The requests of running checks by their marks, with what has become of those that a site has handed over.
     let checks = Mutex<[UInt64: (outcome: SiteOutcome, reader: IPAddress?)?]>([:])
     private let state = Mutex(State())

@@ -17,7 +17,7 @@ final class SourceVersion: FileBody {
     /// The most downloads that wait to be counted. Further ones are not counted.
     private static let uncountedLimit = 5000
     /// Two changes within a step of the kernel's clock look like one.
-    private static let settlingTime = Duration.milliseconds(25)
+    static let settlingTime = Duration.milliseconds(25)
     /// For short and for long files in folders, so that a long one does not hold up all others.
     private static let hashing = ["short", "long"].map { DispatchQueue(label: "potluck.hashing.\($0)", qos: .utility) }
 

@@ -13,17 +13,20 @@ extension Library {
     }
 
     /// Withdraws all publications of this name, or else deletes the path, at once.
-    public func end(_ name: StableName) async throws {
+    /// - Returns: the other names under which a path's contents stay.
+    @discardableResult
+    public func end(_ name: StableName) async throws -> [ClaimView] {
         guard read({ $0.index.byName[name] == nil }) else {
-            return try await change { records in
+            try await change { records in
                 for publication in records.publications.all
                 where publication.stableName == name {
                     records.withdraw(publication.id)
                 }
             }
+            return []
         }
         var change = TreeChange(try TreeFolder(checking: name.description))
         (change.deletes, change.keeps) = (true, .zero)
-        _ = try await apply(change)
+        return try await apply(change).staying ?? []
     }
 }

@@ -105,7 +105,7 @@ extension Library {
         throws -> TreeView
     {
         let (name, now, database) = (tree.folder.account, change.now, change.database)
-        let account = try change.records.account(named: name)
+        let account = tree.isDry ? nil : try change.records.account(named: name)
         let before = try database.treeFiles(of: name, in: tree.folder.path)
         let same = Set(
             before.filter {
@@ -115,10 +115,10 @@ extension Library {
             }.map(\.path))
         let wanted = tree.files.filter { !same.contains($0.key) }
         let (replaced, unlisted) = (
-            before.filter { wanted[$0.path] != nil }, before.filter { tree.files[$0.path] == nil }
+            before.filter { wanted[$0.path] != nil }, before.filter { tree.lacks($0.path) }
         )
         try change.paths(of: name).check(
-            adding: Set(wanted.keys), keeping: before.filter { !tree.deletes || tree.files[$0.path] != nil },
+            adding: Set(wanted.keys), keeping: before.filter { !tree.deletes || !tree.lacks($0.path) },
             ending: tree.deletes ? Set(unlisted.map(\.path)) : [])
         let published = try publications(repeatedBy: wanted, of: name, change.records, at: now)
         var view = TreeView(link: "\(snapshot.siteURL(of: name))/\(TreePath.encoded("\(tree.folder)"))/")
@@ -129,11 +129,22 @@ extension Library {
             sent[file] = try change.liveClaims(on: file).first { $0.kind == .path && $0.owner.account == name }
         }
         view.missing = lost.union(wanted.values.filter { sent[$0] == nil }).sorted()
-        guard view.missing.isEmpty else { return view }
+        guard view.missing.isEmpty || tree.isDry else { return view }
 
-        let new = wanted.map { TreeFile(path: $0, file: $1, length: snapshot.posting(here: $1)?.length ?? .zero) }
-        (view.added, view.changed, view.unchanged) = (new.count - replaced.count, replaced.count, same.count)
+        func named(_ paths: some Sequence<String>) -> [String] { paths.map { "\(name)/\($0)" }.sorted() }
+        (view.added, view.changed, view.unchanged) = (wanted.count - replaced.count, replaced.count, same.count)
         (view.deleted, view.others) = tree.deletes ? (unlisted.count, 0) : (0, unlisted.count)
+        view.addedPaths = named(Set(wanted.keys).subtracting(replaced.map(\.path)))
+        (view.changedPaths, view.deletedPaths) = (
+            named(replaced.map(\.path)), named(tree.deletes ? unlisted.map(\.path) : [])
+        )
+        guard let account else { return view }
+
+        let new = wanted.map {
+            TreeFile(
+                path: $0, file: $1, length: snapshot.posting(here: $1)?.length ?? .zero, modified: tree.dates[$0] ?? 0)
+        }
+        try database.set(spellings: tree.spellings, of: name)
         var summary = change.records.trees[name] ?? TreeSummary(account: name)
         summary.paths += view.added - view.deleted
         guard summary.paths <= TreeChange.fileLimit else { throw TreeChange.tooLarge }
@@ -159,16 +170,19 @@ extension Library {
         if account.limits.disk != nil || summary.records <= Self.measuredFactor * (1 + new.count + view.deleted) {
             try change.measureTree(of: name)
         }
+        var ended: [TreeFile] = []
         if tree.deletes, tree.keeps == .zero {
             for old in change.heldWithdrawals == nil ? [] : unlisted {
                 guard let claim = try change.liveClaim(on: old.file, at: old.path, of: name) else { continue }
                 change.heldWithdrawals?.append(HeldWithdrawal(of: claim, at: now))
             }
-            view.deleted += Set(try database.endKeptFiles(of: name, in: tree.folder.path, at: now)).count {
-                tree.files[$0] == nil
-            }
+            ended = try unlisted + database.endKeptFiles(of: name, in: tree.folder.path, at: now)
+            let paths = Set(ended.map(\.path).filter(tree.lacks))
+            (view.deleted, view.deletedPaths) = (paths.count, named(paths))
         }
         if tree.keeps == .zero { try change.expireTreeFiles(at: now, in: (name, tree.folder.path)) }
+        let staying = try Set(tree.files.isEmpty ? ended.map(\.file) : []).sorted().flatMap(change.liveClaims)
+        view.staying = staying.isEmpty ? nil : staying.map { ClaimView($0, change.records, snapshot) }
         for publication in change.records.index.byAccount[name] ?? [] where tree.files[publication.name] != nil {
             change.records.publications[publication.id]?.hasLostName = true
         }

@@ -89,6 +89,16 @@ extension Transaction {
         return ended
     }
 
+    /// The claims on the files that this one has replaced at its path; none unless it is the latest there.
+    func claims(replacedBy claim: Claim) throws -> [Claim] {
+        guard claim.kind == .path, !claim.key.isEmpty, let account = claim.owner.account,
+            case let files = try database.treeFiles(of: account, at: claim.key).map(\.file), files.first == claim.file
+        else { return [] }
+        return try Set(files).subtracting([claim.file]).sorted().compactMap {
+            try liveClaim(on: $0, at: claim.key, of: account)
+        }
+    }
+
     /// Ends the wait of files that have their paths now. Returns how many have waited.
     mutating func endStaging(of files: Set<FileID>, by account: String) throws -> Int {
         let staged = try database.takeStaged(among: files, of: account)
@@ -112,6 +122,12 @@ extension Transaction {
 }
 
 extension Claim {
+    /// Decoded and composed, with the account or the source; nil unless it is a path's.
+    var fullPath: String? {
+        guard let name = owner.name, [.path, .source].contains(kind), !key.isEmpty else { return nil }
+        return kind == .path ? "\(name)/\(key)" : TreePath.composed([name] + SourcePaths.segments(of: "\(name)/\(key)"))
+    }
+
     /// The same claim for a path.
     func at(path: String, of account: String) -> Claim {
         var claim = self

@@ -15,7 +15,7 @@ public struct TreeSummary: StoredRecord {
     public var records = 0
     public var stored = ByteCount.zero
     /// Lets cached pages end.
-    var changes = 0
+    public internal(set) var changes = 0
     /// The greatest lengths of files that were replaced or deleted, in ascending order.
     private var endedLengths: [ByteCount]?
     private static let endedLimit = 1000

@@ -105,6 +105,10 @@ extension NodeOperations {
         let remaining = question.endsEverything ? [] : try await publishing.claims(on: view.id)
         if !remaining.isEmpty { view = WithdrawnView(id: view.id, name: view.name, holders: 0, remaining: remaining) }
         view.mirrorRemark = plainMirrors?.views().map(\.mirror).remark(onWithdrawing: ended.map(\.name))
+        for file in Set(ended.compactMap(\.file)).sorted() {
+            let claims = try await publishing.claims(on: file)
+            if !claims.isEmpty { view.staying = (view.staying ?? []) + claims }
+        }
         view.ended = ended.isEmpty ? nil : ended
         view.isHeld = publishing.holdsWithdrawals ? true : nil
         return view

@@ -20,8 +20,10 @@ public struct ClaimView: Codable, Equatable, Sendable {
     public var budget: ByteCount?
     /// True for a draft or a scheduled episode, otherwise nil.
     public var isDraft: Bool?
-    /// True for the earlier file of a corrected episode, otherwise nil.
+    /// True for the earlier file of a corrected episode or of a path, otherwise nil.
     public var isReplaced: Bool?
+    /// For a replaced file that has ended with its path.
+    public var file: FileID?
 
     public init(_ kind: Kind, account: String?, name: String, link: String) {
         (self.kind, self.account, self.name, self.link) = (kind, account, name, link)

@@ -67,6 +67,38 @@ public struct PathChoice: Codable, Equatable, Sendable {
 extension [PathChoice] {
     /// What the latest choice for a path says; nil if there is none.
     public func includes(_ path: String) -> Bool? { last { $0.matches(path) }?.isIncluded }
+
+    /// Whether the hidden names on a path are included. As in a shell, a pattern has to spell their dots, so neither `*` nor a
+    /// folder above stands for them.
+    /// - Parameters:
+    ///   - folder: the account or source, and what else comes before `names`.
+    ///   - isFolder: whether it is enough that something below the path may be included.
+    public func opens(_ names: [String], in folder: String, isFolder: Bool) -> Bool {
+        func path(_ names: some Sequence<String>) -> String { TreePath.composed(TreePath.segments(of: folder) + names) }
+        let hidden = names.indices.filter { names[$0].utf8.first == UInt8(ascii: ".") }
+        guard !names.contains(".."), isFolder || includes(path(names)) == true else { return false }
+        return contains { choice in
+            let parts = TreePath.segments(of: choice.pattern)
+            return choice.isIncluded && (isFolder || choice.matches(path(names)))
+                && hidden.allSatisfy { place in
+                    parts.indices.contains { index in
+                        let own = String(parts[index].drop { $0 == "*" })
+                        return own.utf8.first == UInt8(ascii: ".")
+                            && PathChoice(pattern: own, isIncluded: true).matches(TreePath.composed([names[place]]))
+                            && PathChoice(pattern: parts[...index].joined(separator: "/"), isIncluded: true)
+                                .matches(path(names[...place]))
+                    }
+                }
+        }
+    }
+
+    /// Whether a path is included by its own name, and not only with all else or with a folder above.
+    public func names(_ path: String) -> Bool {
+        guard let choice = last(where: { $0.matches(path) }), choice.isIncluded,
+            let part = TreePath.segments(of: choice.pattern).last, part.contains(where: { $0 != "*" })
+        else { return false }
+        return PathChoice(pattern: part, isIncluded: true).matches(TreePath.segments(of: path).last ?? "")
+    }
 }
 
 /// The body of `POST /v1/secrets`. See `PathChoice.pattern`.

@@ -29,8 +29,16 @@ public struct TreeChange: Equatable, Sendable {
     public let folder: TreeFolder
     /// By their paths in the tree.
     public var files: [String: FileID] = [:]
+    /// By the same paths, in seconds since 1970.
+    public var dates: [String: Int64] = [:]
+    /// By the paths of files and folders whose names are not in ASCII, these names as they were given.
+    public var spellings: [String: String] = [:]
+    /// Files and folders that are not listed, but stay as they are.
+    public var leftOut: Set<String> = []
     /// Whether the folder's other files end.
     public var deletes = false
+    /// Whether the answer only says what would change.
+    public var isDry = false
     /// How long replaced and deleted files stay, for readers who have an old index.
     public var keeps = Duration.seconds(3600)
     /// To be remembered, even if files are missing.
@@ -49,12 +57,13 @@ public struct TreeChange: Equatable, Sendable {
     }
 
     /// - Parameters:
-    ///   - body: a line for each file: its ID, a space, and its path in the folder.
-    ///   - parameter: gives `folder`, `delete`, `keep` in seconds, and `include` and `exclude` with a path in each line;
+    ///   - body: a line for each file: its ID, perhaps `@` and its date, a space, and its path in the folder. `-` in place
+    ///     of the ID leaves the path as it is.
+    ///   - parameter: gives `folder`, `delete`, `dry`, `keep` in seconds, and `include` and `exclude` with a path in each line;
     ///     empty if one is missing.
     public init(_ body: [UInt8], _ parameter: (String) -> String) throws(AdminError) {
         self.init(try TreeFolder(checking: parameter("folder")))
-        deletes = parameter("delete") == "1"
+        (deletes, isDry) = (parameter("delete") == "1", parameter("dry") == "1")
         func paths(_ name: String) -> [String] { parameter(name).split(separator: "\n").map(String.init) }
         choices = try PathChoice.all(including: paths("include"), excluding: paths("exclude"), in: "\(folder)")
         if !parameter("keep").isEmpty {
@@ -72,16 +81,40 @@ public struct TreeChange: Equatable, Sendable {
             let words = line.split(separator: UInt8(ascii: " "), maxSplits: 1).compactMap {
                 String(validating: $0, as: UTF8.self)
             }
-            guard words.count == 2, let file = FileID(words[0]) else {
-                throw AdminError(
-                    .unusable, "Each line of a folder's list is a file's ID, a space, and a path in UTF-8.")
-            }
-            guard files.updateValue(file, forKey: try folder.path(of: words[1])) == nil else {
-                throw AdminError(
-                    .unusable,
-                    "Two files have the path “\(words[1].excerpt)”, perhaps in two Unicode forms; rename one.")
+            if words.count == 2, words[0] == "-" {
+                leftOut.insert(try folder.path(of: words[1]))
+            } else {
+                try add(words)
             }
         }
+    }
+
+    private mutating func add(_ words: [String]) throws(AdminError) {
+        let parts = (words.first ?? "").split(separator: "@", maxSplits: 1)
+        guard words.count == 2, let file = parts.first.flatMap({ FileID(String($0)) }),
+            let date = parts.count == 2 ? Int64(parts[1]) : 0
+        else {
+            throw AdminError(.unusable, "Each line of a folder's list is a file's ID, a space, and a path in UTF-8.")
+        }
+        let path = try folder.path(of: words[1])
+        guard files.updateValue(file, forKey: path) == nil else {
+            throw AdminError(
+                .unusable, "Two files have the path “\(words[1].excerpt)”, perhaps in two Unicode forms; rename one.")
+        }
+        if parts.count == 2 { dates[path] = max(1, date) }
+        guard words[1].utf8.contains(where: { $0 >= 0x80 }) else { return }
+        var stored = TreePath.segments(of: path)[...]
+        for name in TreePath.segments(of: words[1]).reversed() {
+            if name.utf8.contains(where: { $0 >= 0x80 }) { spellings[stored.joined(separator: "/")] = name }
+            stored = stored.dropLast()
+        }
+    }
+
+    /// Whether a path of the tree is neither listed nor left out.
+    public func lacks(_ path: String) -> Bool {
+        guard files[path] == nil, !leftOut.isEmpty else { return files[path] == nil }
+        let segments = TreePath.segments(of: path)
+        return !segments.indices.contains { leftOut.contains(segments[...$0].joined(separator: "/")) }
     }
 
     public static let tooLarge = AdminError(
@@ -99,6 +132,12 @@ public struct TreeView: Codable, Equatable, Sendable {
     public var changed = 0
     public var unchanged = 0
     public var deleted = 0
+    /// With the account, and in order. A node of version 0.5 names none.
+    public var addedPaths: [String]?
+    public var changedPaths: [String]?
+    public var deletedPaths: [String]?
+    /// After a withdrawal: the other names under which the same contents stay.
+    public var staying: [ClaimView]?
     /// The files that stay, although they were not listed.
     public var others = 0
     /// The listed paths that are left out by a choice, with the account.

@@ -41,6 +41,8 @@ public struct WithdrawnView: Codable, Equatable, Sendable {
     public var ended: [ClaimView]?
     /// The claims for which the file stays posted; nil if there are none.
     public var remaining: [ClaimView]?
+    /// The same for the replaced files that have ended with it.
+    public var staying: [ClaimView]?
     /// True if this node was restored, and tells the other nodes only when it has caught up; nil otherwise.
     public var isHeld: Bool?
     /// Names the mirrors that may keep a copy.

@@ -28,6 +28,12 @@ public enum TreePath {
         throw AdminError(.unusable, "“\(path.excerpt)” cannot be a path, since \(complaint); rename it.")
     }
 
+    /// Tells the downloads of a file by this path from those by others. Counts are stored under it, so it never changes (FNV-1a).
+    /// - Parameter path: composed, with the account or the source.
+    public static func mark(of path: String) -> UInt64 {
+        path.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+    }
+
     /// The path in a link.
     public static func encoded(_ path: String) -> String {
         segments(of: path).map(PercentEncoding.encode).joined(separator: "/")

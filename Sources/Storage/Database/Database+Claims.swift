@@ -42,6 +42,17 @@ extension Database {
         try claims(where: "owner = ?", [owner.name ?? ""]).filter { $0.owner == owner }
     }
 
+    /// The claims of paths whose files may have download counts.
+    /// - Parameter owner: nil for all accounts and sources.
+    /// - Complexity: reads the whole table.
+    public func countedClaims(ofPathsOf owner: String?) throws(StorageError) -> [Claim] {
+        let condition = """
+            kind IN (\(Claim.Kind.path.rawValue), \(Claim.Kind.source.rawValue)) AND key <> '' AND owner = ifnull(?, owner)
+                AND (names_owner OR \(Self.isCounted.replacing("row.", with: "claims.")))
+            """
+        return try claims(where: condition, [owner])
+    }
+
     /// The operator's live links that have the text in their names, the newest first.
     /// - Complexity: reads the whole table.
     public func operatorsLinks(containing text: String, limit: Int, at now: WallTime) throws(StorageError) -> [Claim] {

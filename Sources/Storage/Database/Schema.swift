@@ -24,6 +24,7 @@ enum Schema {
             ("15 buckets", fifteenth),
             ("16 speeds of downloads", sixteenth),
             ("17 claims", seventeenth), ("18 absences", eighteenth), ("19 lineage", nineteenth),
+            ("20 ended paths, spellings", twentieth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -401,6 +402,28 @@ enum Schema {
             source TEXT NOT NULL,
             name TEXT NOT NULL,
             PRIMARY KEY (source, name)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    private static let twentieth = """
+        -- The files that a path has led to, for as long as they have download counts. The path begins with its account or
+        -- source. `since` and `names_owner` are those of its claim.
+        CREATE TABLE ended_paths (
+            path TEXT NOT NULL,
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            names_owner INTEGER NOT NULL,
+            since INTEGER NOT NULL,
+            ended INTEGER NOT NULL,
+            PRIMARY KEY (path, file)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX ended_paths_by_file ON ended_paths (file);
+
+        -- The names in trees that were posted in another Unicode form than the composed one.
+        CREATE TABLE spellings (
+            account TEXT NOT NULL,
+            path TEXT NOT NULL,
+            name TEXT NOT NULL,
+            PRIMARY KEY (account, path)
         ) STRICT, WITHOUT ROWID;
         """
 }

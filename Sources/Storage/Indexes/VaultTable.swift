@@ -80,6 +80,8 @@ struct VaultTable {
                 :event = 'INSERT' AND row.ended <> 0 AND row.path <> ''
                     AND NOT EXISTS (SELECT 1 FROM tree_files WHERE account = row.account AND path = row.path AND ended = 0)
                 """, decided: "by_owner()"),
+        VaultTable(name: "spellings", order: "account, path"),
+        VaultTable(name: "ended_paths", order: "path, file", arrangement: .by("ended, path"), merging: .kept),
         VaultTable(name: "source_files", order: "name", saved: "NOT \(isOnlyAtSources)"),
         VaultTable(
             name: "claims", order: "file, kind, owner, key", arrangement: .likeHoldings(others: "since, file"),

@@ -9,12 +9,13 @@ public struct TreeFile: Equatable, Sendable {
     public let length: ByteCount
     /// The versions of the tree in which the path leads to this file.
     public internal(set) var versions = 0..<Int.max
-    /// In seconds since 1970. It grows with each new file at the path, even within a second.
-    public internal(set) var modified: Int64 = 0
+    /// In seconds since 1970. The first file at a path has its own date. Each later one has the time of its arrival, which grows
+    /// even within a second.
+    public internal(set) var modified: Int64
     public internal(set) var keptUntil = WallTime.latest
 
-    public init(path: String, file: FileID, length: ByteCount) {
-        (self.path, self.file, self.length) = (path, file, length)
+    public init(path: String, file: FileID, length: ByteCount, modified: Int64 = 0) {
+        (self.path, self.file, self.length, self.modified) = (path, file, length, modified)
     }
 
     init(_ row: Row) throws {
@@ -55,6 +56,11 @@ extension Database {
         try read { try $0.treeFiles("account = ? AND path = ? AND ended = 0", [account, path]).first }
     }
 
+    /// All that are kept for a path, the latest first.
+    public func treeFiles(of account: String, at path: String) throws(StorageError) -> [TreeFile] {
+        try read { try $0.treeFiles("account = ? AND path = ? ORDER BY began DESC", [account, path]) }
+    }
+
     /// The current files in a folder and below it, and the file whose path it is.
     public func treeFiles(of account: String, in folder: String) throws(StorageError) -> [TreeFile] {
         try read { database in
@@ -73,7 +79,9 @@ extension Database {
     }
 
     /// Makes the next version of a tree, in one transaction.
-    /// - Parameter old: current files that are deleted or replaced.
+    /// - Parameters:
+    ///   - new: those without a date get the present time.
+    ///   - old: current files that are deleted or replaced.
     public func changeTree(
         of account: String, adding new: [TreeFile], ending old: [TreeFile], keptUntil: WallTime, at now: WallTime
     ) throws(StorageError) {
@@ -81,8 +89,11 @@ extension Database {
             let version = try database.treeVersion(of: account) + 1
             try database.run("INSERT OR REPLACE INTO trees VALUES (?, ?)", [account, version])
             let latest = try database.cachedStatement(
-                sql: "SELECT max(modified) FROM tree_files WHERE account = ? AND path = ?")
-            let earlier = try new.map { try Int64.fetchOne(latest, arguments: [account, $0.path]) ?? 0 }
+                sql: """
+                    SELECT max(modified) FROM (SELECT modified FROM tree_files WHERE account = ?1 AND path = ?2
+                        UNION ALL SELECT ended / 1000 FROM ended_paths WHERE path = ?1 || '/' || ?2)
+                    """)
+            let earlier = try new.map { try Int64.fetchOne(latest, arguments: [account, $0.path]) }
             for file in old {
                 // An older file must not outlast this one, or the path would lead to it again.
                 try database.shortenKeeping(to: keptUntil, of: account, where: "path = ?", [file.path])
@@ -90,7 +101,10 @@ extension Database {
                     "DELETE FROM tree_files WHERE account = ? AND path = ? AND ended = 0", [account, file.path])
             }
             for (var file, earlier) in zip(new, earlier) {
-                (file.versions, file.modified) = (version..<Int.max, max(now.milliseconds / 1000, earlier + 1))
+                let second = now.milliseconds / 1000
+                file.versions = version..<Int.max
+                file.modified =
+                    earlier.map { max(second, $0 + 1) } ?? (file.modified > 0 ? min(file.modified, second) : second)
                 try database.write(file, of: account)
             }
             // These come last, so that `VaultTable.urgent` can tell a deleted path from a replaced one.
@@ -101,8 +115,9 @@ extension Database {
         }
     }
 
-    /// Ends the replaced and deleted files in a folder. Returns their paths.
-    public func endKeptFiles(of account: String, in folder: String, at now: WallTime) throws(StorageError) -> [String] {
+    /// Ends the replaced and deleted files in a folder. Returns them.
+    public func endKeptFiles(of account: String, in folder: String, at now: WallTime) throws(StorageError) -> [TreeFile]
+    {
         try transaction { database in
             let (first, end) = pathBounds(below: folder)
             return try database.shortenKeeping(
@@ -151,7 +166,37 @@ extension Database {
     }
 
     public func removeTree(of account: String) throws(StorageError) {
-        try transaction { try $0.run("DELETE FROM tree_files WHERE account = ?", [account]) }
+        try transaction { database in
+            let (first, end) = pathBounds(below: account)
+            for table in ["tree_files", "spellings"] {
+                try database.run("DELETE FROM \(table) WHERE account = ?", [account])
+            }
+            try database.run("DELETE FROM ended_paths WHERE path >= ? AND path < ?", [first, end])
+        }
+    }
+
+    /// - Parameter names: by the paths of files and folders, their last segments as they were posted.
+    public func set(spellings names: [String: String], of account: String) throws(StorageError) {
+        try transaction { database in
+            for (path, name) in names {
+                if path.utf8.reversed().starts(with: name.utf8.reversed()) {
+                    try database.run("DELETE FROM spellings WHERE account = ? AND path = ?", [account, path])
+                } else {
+                    try database.run("INSERT OR REPLACE INTO spellings VALUES (?, ?, ?)", [account, path, name])
+                }
+            }
+        }
+    }
+
+    /// Forgets the spellings of files and folders that are gone.
+    public func forgetUnusedSpellings() throws(StorageError) {
+        try transaction {
+            try $0.run(
+                """
+                DELETE FROM spellings AS s WHERE NOT EXISTS (
+                    SELECT 1 FROM tree_files WHERE account = s.account AND path >= s.path AND path < s.path || '0')
+                """)
+        }
     }
 
     /// All paths of all trees, also those that are only kept.
@@ -191,14 +236,14 @@ extension GRDB.Database {
     @discardableResult
     fileprivate func shortenKeeping(
         to end: WallTime, of account: String, where paths: String, _ arguments: StatementArguments
-    ) throws -> [String] {
+    ) throws -> [TreeFile] {
         let files = try treeFiles(
             "\(paths) AND account = ? AND +ended <> 0 AND kept_until > ?", arguments + [account, end.milliseconds])
         for var file in files {
             file.keptUntil = end
             try write(file, of: account)
         }
-        return files.map(\.path)
+        return files
     }
 
     fileprivate func write(_ file: TreeFile, of account: String) throws {

@@ -19,21 +19,27 @@ public struct SourceFolder: Sendable {
     /// first without symbolic links, and then as they were asked for.
     public typealias Screen = @Sendable (SourceFile, [String], [String]) throws(StorageError) -> Privacy?
 
+    /// Whether the owner has included the hidden names on a path. The second parameter is true for a folder.
+    public typealias Opening = @Sendable ([String], Bool) -> Bool
+
     /// A name in a mixed form is sought among this many of a folder.
     private static let searchLimit = 1000
 
     private let root: String
     private let forbidden: String?
+    private let opens: Opening
     private let screen: Screen
 
     /// - Parameter data: the node's own directory, which is never served.
-    public init(at path: String, beside data: String, screen: @escaping Screen) throws(StorageError) {
+    public init(
+        at path: String, beside data: String, opens: @escaping Opening = { _, _ in false }, screen: @escaping Screen
+    ) throws(StorageError) {
         guard let root = resolvedPath(path), access(root, R_OK | X_OK) == 0 else {
             throw errno == EACCES
                 ? .noPermission(path: Self.lastVisible(of: path).path) : StorageError(code: errno, path: path)
         }
         guard isDirectory(root) else { throw .notADirectory(path: path) }
-        (self.root, self.screen) = (root, screen)
+        (self.root, self.opens, self.screen) = (root, opens, screen)
         // A source may be a folder of its own in the data directory.
         forbidden = resolvedPath(data).flatMap { pathSegments(of: root, in: $0)?.isEmpty == false ? nil : $0 }
     }
@@ -52,24 +58,27 @@ public struct SourceFolder: Sendable {
             path += "/" + (found ?? name)
         }
         var rules: [String: AccessRules] = [:]
-        return segments.contains(where: isHidden) ? .withheld(.hidden) : try item(at: path, &rules)
+        return isHidden(segments) ? .withheld(.hidden) : try item(at: path, &rules)
     }
 
     /// The names that lead to a folder which `item` has found.
     public func segments(of folder: String) -> [String]? { pathSegments(of: folder, in: root) }
 
-    /// With more than `limit` names, some may be missing.
+    /// With more than `limit` names, some may be missing. Links back up are left out, since a copy would never end.
     public func entries(in folder: String, limit: Int) throws(StorageError) -> [FolderEntry] {
         var rules: [String: AccessRules] = [:]
-        return try names(in: folder, limit: 4 * limit + 1).filter { !isHidden($0) && $0.isPrintable }.compactMap {
-            name in
-            switch try? item(at: folder + "/" + name, &rules) {
-            case .file(let file):
-                FolderEntry(name: name, length: file.length, modified: file.written, tag: file.version)
-            case .folder: FolderEntry(name: name, length: nil)
-            case .withheld, .nothing, nil: nil
+        let above = segments(of: folder) ?? []
+        return try names(in: folder, limit: 4 * limit + 1).filter { !isHidden(above + [$0]) && $0.isPrintable }
+            .compactMap {
+                name in
+                switch try? item(at: folder + "/" + name, &rules) {
+                case .file(let file):
+                    FolderEntry(name: name, length: file.length, modified: file.written, tag: file.version)
+                case .folder(let path):
+                    pathSegments(of: folder, in: path) == nil ? FolderEntry(name: name, length: nil) : nil
+                case .withheld, .nothing, nil: nil
+                }
             }
-        }
     }
 
     /// The paths that readers do not get, among the first `limit` from the top.
@@ -80,7 +89,9 @@ public struct SourceFolder: Sendable {
             for name in (try? names(in: "\(root)/\(folder)", limit: left)) ?? [] {
                 left -= 1
                 let path = "\(root)/\(folder)\(name)"
-                switch isHidden(name) ? .withheld(.hidden) : try? item(at: path, &rules) {
+                switch isHidden(pathSegments(of: path, in: root) ?? [name])
+                    ? .withheld(.hidden) : try? item(at: path, &rules)
+                {
                 case .withheld(let reason): found[reason, default: []].append(folder + name)
                 case .folder where linkTarget(path) == nil: folders.append(folder + name + "/")
                 case .file, .folder, .nothing, nil: break
@@ -119,7 +130,9 @@ public struct SourceFolder: Sendable {
             return .withheld(.ownersOnly)
         }
         let isFolder = facts.st_mode & S_IFMT == S_IFDIR
-        if let reason = Privacy(ofPath: segments, isFolder: isFolder) { return .withheld(reason) }
+        let isOpened = segments.contains(where: \.isHiddenName) && opens(segments, isFolder)
+        let shown = isOpened ? segments.map { $0.isHiddenName ? "_" + $0 : $0 } : segments
+        if let reason = Privacy(ofPath: shown, isFolder: isFolder) { return .withheld(reason) }
         guard !isClosed(segments, isFolder: isFolder, &rules) else { return .withheld(.closed) }
         if isFolder { return .folder(path: path) }
         guard facts.st_mode & S_IFMT == S_IFREG else { return .nothing }
@@ -163,7 +176,13 @@ public struct SourceFolder: Sendable {
         }
     }
 
-    private func isHidden(_ name: String) -> Bool { name.utf8.first == UInt8(ascii: ".") }
+    private func isHidden(_ segments: [String]) -> Bool {
+        segments.contains(where: \.isHiddenName) && !opens(segments, true)
+    }
+}
+
+extension String {
+    public var isHiddenName: Bool { utf8.first == UInt8(ascii: ".") }
 }
 
 extension AccessRules {

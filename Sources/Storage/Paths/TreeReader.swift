@@ -81,6 +81,8 @@ public struct TreeReader: Sendable {
                         AND owner = account AND key = path AND NOT is_withdrawn AND (expires IS NULL OR expires > ?))
                 ORDER BY path LIMIT 1
                 """
+            let spellings = try database.cachedStatement(
+                sql: "SELECT name FROM spellings WHERE account = ? AND path = ?")
             var entries: [FolderEntry] = []
             while entries.count < limit,
                 let file = try database.treeFiles(clauses, [account, next, end, now.milliseconds]).first
@@ -88,10 +90,13 @@ public struct TreeReader: Sendable {
                 let rest = file.path.utf8.dropFirst(prefix.utf8.count)
                 let name = String(decoding: rest.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
                 let isFile = name.utf8.count == rest.count
+                let spelling =
+                    name.utf8.allSatisfy { $0 < 0x80 }
+                    ? name : try String.fetchOne(spellings, arguments: [account, prefix + name]) ?? name
                 entries.append(
                     isFile
-                        ? FolderEntry(name: name, length: file.length, file: file.file, modified: file.modified)
-                        : FolderEntry(name: name, length: nil))
+                        ? FolderEntry(name: spelling, length: file.length, file: file.file, modified: file.modified)
+                        : FolderEntry(name: spelling, length: nil))
                 next = isFile ? file.path + "\u{1}" : pathBounds(below: prefix + name).end
             }
             return entries

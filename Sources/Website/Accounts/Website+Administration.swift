@@ -65,7 +65,7 @@ extension Website: AccountAdministration {
     }
 
     public func perform(_ change: TreeChange) async throws -> TreeView {
-        if !change.files.isEmpty { try await addAccountIfMissing(change.folder.account) }
+        if !change.files.isEmpty, !change.isDry { try await addAccountIfMissing(change.folder.account) }
         return try await FolderChoices(of: library).apply(change)
     }
 

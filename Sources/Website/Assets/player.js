@@ -210,6 +210,29 @@
         if (loads === 0) usedAt.set(file.holders[0].host, began);
     }
 
+    /**
+     * A browser itself shows only WebVTT in UTF-8, and only from the page's own node. Most SubRip files differ from that
+     * in their commas, and many in their encoding.
+     * @param {HTMLTrackElement} track
+     */
+    async function convertSubtitles(track) {
+        const bytes = new Uint8Array(await (await fetch(track.src, { credentials: "omit" })).arrayBuffer());
+        let text = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
+        if (text.includes("\ufffd")) text = new TextDecoder("windows-1252").decode(bytes);
+        if (!text.startsWith("WEBVTT")) text = `WEBVTT\n\n${text.replace(/^.*-->.*$/gm, line => line.replaceAll(",", "."))}`;
+        const converted = /** @type {HTMLTrackElement} */ (track.cloneNode());
+        converted.src = URL.createObjectURL(new Blob([text], { type: "text/vtt" }));
+        const { mode } = track.track;
+        track.replaceWith(converted);
+        converted.track.mode = mode;
+    }
+
+    for (const track of player.querySelectorAll("track")) {
+        // Without subtitles, the video still plays.
+        const convert = () => convertSubtitles(track).catch(() => {});
+        if (track.readyState === track.ERROR) convert(); else track.addEventListener("error", convert);
+    }
+
     const [page] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
     if (page) roundTripMilliseconds = Math.min(page.responseStart - page.requestStart, SILENCE_MILLISECONDS);
     player.addEventListener("play", watch);

@@ -529,7 +529,7 @@ class FolderUpload extends Upload {
      */
     async sendPaths(files, choice = {}) {
         const query = new URLSearchParams({folder: `${this.form.dataset.account}/${this.name.value}`, ...choice});
-        const list = files.map(({id, path}) => `${id} ${path}\n`).join("");
+        const list = files.map(({id, file, path}) => `${id}@${Math.floor(file.lastModified / 1000)} ${path}\n`).join("");
         return JSON.parse(this.check(await this.ask("POST", `/-/trees?${query}`, {}, list)).responseText);
     }
 }

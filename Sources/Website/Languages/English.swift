@@ -39,10 +39,17 @@ struct English: ReaderLanguage {
             "The publisher states this SHA-256 digest. Your copy is intact if the command for your system prints the "
                 + "same digest."
         case .checkFolderAdvice:
-            "Each file’s SHA-256 digest is at its address with .sha256 added. Your copy is intact if the command for your "
-                + "system prints the same digest."
+            "Each file’s SHA-256 digest is at its address with .sha256 added."
         case .placeholder: "Replace FILE with the name of your download."
         case .checkCommandAdvice: "If you have Potluck, this command checks every piece while it downloads:"
+        case .play: "Play"
+        case .subtitles: "Subtitles"
+        case .embed: "Put this player on your site"
+        case .wholeFolder: "Download and check the whole folder"
+        case .wholeFolderAdvice:
+            "If you have Potluck, this command fetches and checks all files, and later only the changes:"
+        case .checkListAdvice:
+            "To check another copy, save the list of checksums in it, and run “sha256sum -c SHA256SUMS” there."
         case .helpHeading: "Help serve this"
         case .helpAdvice:
             "Do you have a server with bandwidth to spare? It can send these files to other readers. Open its ports 80, 443 and 8080, "

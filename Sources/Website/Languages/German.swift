@@ -39,10 +39,17 @@ struct German: ReaderLanguage {
             "Der Herausgeber nennt diese SHA-256-Prüfsumme. Ihre Kopie ist unverändert, wenn der Befehl für Ihr "
                 + "System dieselbe Prüfsumme ausgibt."
         case .checkFolderAdvice:
-            "Hängen Sie .sha256 an die Adresse einer Datei an, um ihre SHA-256-Prüfsumme zu erhalten. Ihre Kopie ist "
-                + "unverändert, wenn der Befehl für Ihr System dieselbe Prüfsumme ausgibt."
+            "Hängen Sie .sha256 an die Adresse einer Datei an, um ihre SHA-256-Prüfsumme zu erhalten."
         case .placeholder: "Ersetzen Sie FILE durch den Namen Ihrer Datei."
         case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
+        case .play: "Abspielen"
+        case .subtitles: "Untertitel"
+        case .embed: "Diesen Player auf Ihrer Website einbetten"
+        case .wholeFolder: "Den ganzen Ordner herunterladen und prüfen"
+        case .wholeFolderAdvice:
+            "Wenn Sie Potluck haben, holt und prüft dieser Befehl alle Dateien, später nur noch die Änderungen:"
+        case .checkListAdvice:
+            "Um eine andere Kopie zu prüfen, speichern Sie die Liste der Prüfsummen darin und führen Sie dort „sha256sum -c SHA256SUMS“ aus."
         case .helpHeading: "Beim Ausliefern helfen"
         case .helpAdvice:
             "Haben Sie einen Server mit freier Bandbreite? Er kann diese Dateien an andere ausliefern. Öffnen Sie seine Ports "

@@ -28,6 +28,7 @@ enum ReaderWord: CaseIterable {
     case feed, noFiles, newer, older, pages, frontPage, details
     case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
     case otherWays, torrentPrivacy, magnetAdvice, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
+    case play, subtitles, embed, wholeFolder, wholeFolderAdvice, checkListAdvice
     case helpHeading, helpAdvice, helpTerms, helpThanks
 }
 

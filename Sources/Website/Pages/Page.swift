@@ -27,7 +27,7 @@ struct Page {
         """
         default-src 'none'; script-src '\(Asset.script.integrity)' '\(Asset.download.integrity)' \
         '\(Asset.player.integrity)'; worker-src 'self'; style-src 'self'; connect-src \(hasPlayer ? "http: https:" : "'self'"); \
-        img-src http: https:; media-src http: https:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'
+        img-src http: https:; media-src http: https:\(hasPlayer ? " blob:" : ""); form-action 'self'; base-uri 'none'; frame-ancestors 'none'
         """
     }
 

@@ -12,8 +12,8 @@ enum PlayerKind: String {
     }
 
     /// The element for pages that have `player.js`.
-    func markup(playing link: String, poster: String?) -> Markup {
-        #"<\#(rawValue) \#(markup: attributes(poster: poster)) src="\#(link)"></\#(rawValue)>"#
+    func markup(playing link: String, poster: String?, tracks: Markup? = nil) -> Markup {
+        #"<\#(rawValue) \#(markup: attributes(poster: poster)) src="\#(link)">\#(markup: self == .video ? tracks : nil)</\#(rawValue)>"#
     }
 
     /// Plain HTML for other sites. If the first holder cannot be reached, the link's own node is asked for the bytes.
@@ -36,11 +36,14 @@ enum PlayerKind: String {
     }
 
     /// The embedded player for other sites.
-    /// - Parameter width: its largest width in pixels.
-    func frame(playing link: FileLink, title: String, width: Int) -> Markup {
+    /// - Parameters:
+    ///   - path: lets the player follow the file's corrections.
+    ///   - width: its largest width in pixels.
+    func frame(playing link: FileLink, at path: [String]? = nil, title: String, width: Int) -> Markup {
         let sizing = style(width: width) + (self == .video ? ";height:auto" : "")
+        let url = path.map { link.node + "/" + TreePath.encoded($0.joined(separator: "/")) } ?? link.page
         return """
-            <iframe src="\(link.node)/-/player?url=\(PercentEncoding.encode(link.page))" title="\(title)" \
+            <iframe src="\(link.node)/-/player?url=\(PercentEncoding.encode(url))" title="\(title)" \
             width="\(width)" height="\(height(forWidth: width))" style="\(sizing);border:0" loading="lazy" \
             allowfullscreen></iframe>
             """

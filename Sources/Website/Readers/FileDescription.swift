@@ -12,6 +12,7 @@ struct FileDescription {
     var coverFacts: MediaFacts?
     /// The URL that the links to its pages begin with.
     let site: String
+    let subtitles: [Subtitle]
 }
 
 extension Visit {
@@ -25,10 +26,13 @@ extension Visit {
     ) async -> FileDescription? {
         if let publication {
             let cover = records.cover(of: publication, snapshot)
+            let companions = publication.isEpisode ? records.companions(of: publication).filter(\.isListed) : []
             return FileDescription(
                 publication: publication, channel: records.channel(of: publication), cover: cover?.link(in: snapshot),
                 coverFacts: cover?.media,
-                site: publication.isListed ? snapshot.siteURL(of: publication.account) : snapshot.siteURL)
+                site: publication.isListed ? snapshot.siteURL(of: publication.account) : snapshot.siteURL,
+                subtitles: publication.subtitles(
+                    among: companions.compactMap { each in each.link(in: snapshot).map { (each, $0) } }))
         }
         guard let member = await site.library.shelf(listing: file, of: publisher, by: account, at: request.head) else {
             return nil
@@ -44,8 +48,10 @@ extension CheckedShelf {
         guard let item = all.items.first(where: { $0.link.file == file }) else { return nil }
         let collection = all.collections.first { $0.collection == item.publication.collection }
         let own = if let collection { try await listing(of: collection) } else { all }
+        let episodes = Companions(among: own.items.map(\.publication))
+        let companions = own.items.filter { episodes.episode(of: $0.publication)?.id == item.publication.id }
         return FileDescription(
             publication: item.publication, channel: own.channel, cover: item.image ?? own.cover ?? all.cover,
-            site: all.site)
+            site: all.site, subtitles: item.publication.subtitles(among: companions.map { ($0.publication, $0.link) }))
     }
 }

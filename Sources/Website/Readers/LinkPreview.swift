@@ -14,6 +14,9 @@ struct LinkPreview {
     var image: String?
     var imageFacts: ImageFacts?
     var media: (kind: PlayerKind, link: FileLink)?
+    /// Set for a file of a tree or a source.
+    var path: [String]?
+    var subtitles: [Subtitle] = []
 
     var tags: Markup {
         var values = [
@@ -39,7 +42,7 @@ struct LinkPreview {
             let width = min(
                 PlayerKind.usualWidth, maxWidth ?? .max, kind == .video ? maxHeight.map { $0 * 16 / 9 } ?? .max : .max)
             values["type"] = kind == .video ? "video" : "rich"
-            values["html"] = kind.frame(playing: link, title: title, width: width).text
+            values["html"] = kind.frame(playing: link, at: path, title: title, width: width).text
             (values["width"], values["height"]) = (width, kind.height(forWidth: width))
         }
         return Array(
@@ -58,12 +61,21 @@ extension Records {
 
 extension Visit {
     /// - Parameter link: with the file's name.
-    func preview(of link: FileLink, type: String, _ description: FileDescription?) -> LinkPreview {
-        LinkPreview(
+    func preview(of link: FileLink, type: String, _ description: FileDescription?, at path: [String]? = nil) async
+        -> LinkPreview
+    {
+        var preview = LinkPreview(
             title: description?.publication.shownTitle ?? link.name, summary: description?.publication.summary ?? "",
             site: description?.channel?.title ?? site.settings.name, page: link.page,
             image: description?.cover?.description,
-            imageFacts: description?.coverFacts?.image, media: PlayerKind(type).map { ($0, link) })
+            imageFacts: description?.coverFacts?.image, media: PlayerKind(type).map { ($0, link) },
+            path: path, subtitles: description?.subtitles ?? [])
+        guard let kind = preview.media?.kind, description == nil || path != nil || form.has("path") else {
+            return preview
+        }
+        if path == nil { preview.path = await self.path(of: link) }
+        if kind == .video, let path = preview.path { preview.subtitles += await subtitles(besideFileAt: path) }
+        return preview
     }
 
     func embedding() async throws -> WebResponse {
@@ -86,13 +98,13 @@ extension Visit {
             <html lang="\(language.tag)"><meta charset="utf-8"><meta name="robots" content="noindex">
             <title>\(shown.title)</title>\(markup: Asset.player.scriptElement)
             <style>audio,video{position:fixed;inset:0;width:100%;height:100%}video{background:#000}</style>
-            \(markup: kind.markup(playing: link.path, poster: shown.image))
+            \(markup: kind.markup(playing: link.path, poster: shown.image, tracks: Subtitle.tracks(shown.subtitles, in: language)))
             </html>
 
             """
         let policy = """
             default-src 'none'; script-src '\(Asset.player.integrity)'; style-src 'unsafe-inline'; \
-            connect-src http: https:; img-src http: https:; media-src http: https:; form-action 'none'; base-uri 'none'
+            connect-src http: https:; img-src http: https:; media-src http: https: blob:; form-action 'none'; base-uri 'none'
             """
         return WebResponse(
             .ok, contentType: "text/html; charset=utf-8", body: Array(page.text.utf8),
@@ -101,11 +113,17 @@ extension Visit {
             ])
     }
 
-    /// The preview of the link in the parameter `url`.
+    /// The preview of the link or path in the parameter `url`.
     private func requestedPreview() async throws -> LinkPreview {
-        let snapshot = try await site.node.recent()
-        guard var link = FileLink(form["url"]), !link.file.isPrivate else { throw HTTPError.notFound }
-        if let next = site.library.successor(of: link.target, account: link.account)?.link(in: snapshot) { link = next }
+        var given = FileLink(form["url"])
+        let path = given == nil ? StableName(link: form["url"]).map { TreePath.segments(of: "\($0)") } : nil
+        if let path { given = try await site.library.link(at: path, for: request) }
+        guard var link = given, !link.file.isPrivate else { throw HTTPError.notFound }
+        var snapshot = try await site.node.recent()
+        if path != nil, snapshot.posting(of: link.target) == nil { snapshot = try await site.node.current() }
+        if path == nil, let next = site.library.successor(of: link.target, account: link.account)?.link(in: snapshot) {
+            link = next
+        }
         guard let posting = snapshot.posting(of: link.target) else { throw HTTPError.notFound }
         let permit = site.library.permit(
             for: link.target, of: posting.publisher, linkedAs: Array(link.name.utf8), by: link.account,
@@ -117,8 +135,8 @@ extension Visit {
         (link.node, link.name) = (
             description?.site ?? snapshot.siteURL, permit.name ?? description?.publication.name ?? posting.name
         )
-        return preview(
+        return await preview(
             of: publication?.link(in: snapshot) ?? link, type: description?.publication.shownType ?? posting.mediaType,
-            description)
+            description, at: path)
     }
 }

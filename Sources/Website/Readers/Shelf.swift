@@ -64,20 +64,18 @@ struct OwnShelf: Shelf {
 
     func isFolder(_ segments: [String]) async throws -> Bool {
         library.sources.settings[name] != nil
-            ? try await library.entries(ofSourceAt: segments, limit: 0) != nil
+            ? try await sourceEntries(in: segments, limit: 0) != nil
             : try await !treeEntries(in: segments, limit: 1).isEmpty
     }
 
     func entries(in segments: [String], limit: Int) async throws -> [FolderEntry] {
-        if let source = library.sources.settings[name] {
-            guard let entries = try await library.entries(ofSourceAt: segments, limit: limit) else {
-                throw HTTPError.notFound
-            }
-            if source.s3 != nil { site.limits.chargeListing(of: entries.count, to: request) }
+        if library.sources.settings[name] != nil {
+            guard let entries = try await sourceEntries(in: segments, limit: limit) else { throw HTTPError.notFound }
             return entries
         }
-        let (entries, snapshot) = (try await treeEntries(in: segments, limit: limit + 1), try await site.node.recent())
+        let entries = try await treeEntries(in: segments, limit: limit + 1)
         guard entries.count <= limit else { return entries }
+        let snapshot = try await snapshot(with: entries)
         return entries.filter { entry in
             guard let file = entry.file else { return true }
             let path = StableName(account: name, name: TreePath.composed(segments.dropFirst() + [entry.name]))
@@ -86,11 +84,28 @@ struct OwnShelf: Shelf {
     }
 
     func checksums(of entries: [FolderEntry], in segments: [String]) async throws -> [Bytes32?] {
-        let (files, snapshot) = try await (library.files(among: entries, at: segments), site.node.recent())
-        return files.map { $0.flatMap(snapshot.posting(here:))?.sha256 }
+        let (files, snapshot) = try await (library.files(among: entries, at: segments), snapshot(with: entries))
+        return zip(files, entries).map {
+            $0.flatMap(snapshot.posting(here:))?.sha256 ?? library.digest(of: $1, in: name)
+        }
     }
 
     func appeal() -> Appeal? { library.appeal }
+
+    /// A shared snapshot may be older than the latest post.
+    private func snapshot(with entries: [FolderEntry]) async throws -> NodeSnapshot {
+        let recent = try await site.node.recent()
+        guard entries.contains(where: { $0.file.map { recent.posting(here: $0) == nil } == true }) else {
+            return recent
+        }
+        return try await site.node.current()
+    }
+
+    private func sourceEntries(in segments: [String], limit: Int) async throws -> [FolderEntry]? {
+        func list() async throws -> [FolderEntry]? { try await library.entries(ofSourceAt: segments, limit: limit) }
+        return try await library.sources.settings[name]?.s3 == nil
+            ? list() : site.limits.admitListing(for: request, list)
+    }
 
     private func treeEntries(in segments: [String], limit: Int) async throws -> [FolderEntry] {
         guard records.trees[name] != nil else { return [] }
@@ -176,14 +191,18 @@ struct CheckedShelf: Shelf {
 
 extension Visit {
     /// Only for routes whose path begins with an account.
-    var shelf: any Shelf {
+    var shelf: any Shelf { shelf(named: request.segments[0], of: member) }
+
+    func shelf(named name: String, of member: MemberShelf?) -> any Shelf {
         if let member { return CheckedShelf(member: member, site: site) }
-        return OwnShelf(name: request.segments[0], site: site, records: records, request: request)
+        return OwnShelf(name: name, site: site, records: records, request: request)
     }
 
-    /// A page of the shelf that is the same for all visitors with the same language.
+    /// A page of the shelf that is the same for all browsers with the same language, and for all other programs.
     func respond(caching name: String, _ make: () async throws -> Page) async throws -> WebResponse {
-        try await site.cache.response(for: "\(shelf.cacheKey) \(language.tag) \(name)", version: shelf.version) {
+        try await site.cache.response(
+            for: "\(shelf.cacheKey) \(language.tag) \(request.head.acceptsHTML) \(name)", version: shelf.version
+        ) {
             try await make().response(.ok, at: site.settings)
         }
     }
@@ -197,6 +216,8 @@ extension Visit {
                 fields: [("Location", target), ("Cache-Control", "no-store"), ("Access-Control-Allow-Origin", "*")])
         }
         if let url = try await member.publishersURL(isMissing: false) { return redirect(to: url) }
+        // Only the publisher knows all checksums.
+        if form.has("format"), let url = await member.answeringURL() { return redirect(to: url) }
         do {
             return try await route.respond(self)
         } catch let error as HTTPError where error.status == .notFound {

@@ -9,9 +9,9 @@ extension Visit {
     func followName() async throws -> WebResponse {
         let shelf = shelf
         guard let target = try await shelf.target(of: parameters[1]), try await !meansCollection else {
-            try site.limits.admit(request, by: user?.account.name)
             return try await channelPage()
         }
+        try site.limits.admitStableName(from: request.household)
         return WebResponse(
             .found,
             fields: [
@@ -33,10 +33,12 @@ extension Visit {
         let hasIndex = try await shelf.isFolder(request.segments)
         if hasIndex,
             channel.key != parameters.joined(separator: "/") || !shelf.hasPublications || redirectToSlash != nil
+                || form.has("format")
         {
             return try await folderPage()
         }
-        return try await respond(caching: "\(request.head.pathText) \(form["page"])") {
+        try site.limits.admit(request, by: user?.account.name)
+        let response = try await respond(caching: "\(request.head.pathText) \(form["page"])") {
             let (text, index, listing) = try await (language, hasIndex ? index() : nil, shelf.listing(of: channel))
             let companions = Companions(among: listing.items.map(\.publication))
             let byEpisode = Dictionary(grouping: listing.items) { companions.episode(of: $0.publication)?.id }
@@ -58,6 +60,8 @@ extension Visit {
                 head: head(of: listing), isListed: true,
                 hasScript: shown.count { PlayerKind($0.publication.shownType) != nil } > 1, cover: listing.cover?.path)
         }
+        try site.limits.admit(response, to: request, by: user?.account.name)
+        return response
     }
 
     /// Programs that copy a folder take the links directly below its address, and do not turn pages.

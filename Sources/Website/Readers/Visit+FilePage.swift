@@ -45,7 +45,7 @@ extension Visit {
         let (path, type) = (link.path, publication?.shownType ?? file.mediaType)
         let (player, cover) = (PlayerKind(type), description?.cover?.path)
         let isPicture = Self.pictureTypes.contains(type) && file.length <= Self.previewLimit
-        var preview = preview(of: link, type: type, description)
+        var preview = await preview(of: link, type: type, description)
         if isPicture { preview.image = "\(link)" }
 
         let channel = description?.channel
@@ -65,20 +65,27 @@ extension Visit {
         if isVerified, !site.library.mirrors.isEmpty {
             isVerified = try await site.library.mirroredPaths(of: file.id).isEmpty
         }
+        let frame =
+            link.key == nil
+            ? player?.frame(playing: link, at: preview.path, title: preview.title, width: PlayerKind.usualWidth) : nil
+        let embedding = frame.map {
+            Markup.folded(
+                text.word(.embed), .mainLink("HTML", $0.text, button: text.word(.copy), done: text.word(.copied)))
+        }
         let oEmbed = "\(link.node)/-/oembed?url=\(PercentEncoding.encode(link.page))"
         let page = Page(
             title: preview.title, lead: "\(markup: origin)\(each: lines.map { "<br>\($0)" })",
             content: """
-                \(if: isPicture, #"<img class="cover" src="\#(path)" alt="">"#)\(markup: player?.markup(playing: path, poster: cover))
+                \(if: isPicture, #"<img class="cover" src="\#(path)" alt="">"#)\(markup: player?.markup(playing: path, poster: cover, tracks: Subtitle.tracks(preview.subtitles, in: text)))
                 <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\
                 \(markup: publication?.isListed == true ? subscription : nil)</p>
                 \(if: isVerified, verifiedDownload(of: file, at: path))
                 \(markup: .notes(preview.summary))
-                <div class="folds">\(markup: details(of: file, called: link.name, publication, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
+                <div class="folds">\(markup: details(of: file, called: link.name, publication, snapshot))\(markup: embedding)\(markup: otherWays(to: "\(link)", snapshot))
                 \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })\(markup: appeal(for: file))</div>
                 """, language: text,
             head: #"\#(markup: preview.tags)<link rel="alternate" type="application/json+oembed" href="\#(oEmbed)">"#,
-            isListed: publication?.isListed == true, hasPlayer: player != nil,
+            isListed: publication?.isListed == true, hasScript: embedding != nil, hasPlayer: player != nil,
             cover: player == .video || isPicture ? nil : cover)
         return page.response(.ok, at: site.settings)
     }
@@ -146,7 +153,7 @@ extension Visit {
     }
 
     /// Rows for a list of facts.
-    static func checksumCommands(for file: String) -> Markup {
+    private static func checksumCommands(for file: String) -> Markup {
         """
         <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>
         <dt>macOS</dt><dd><code>shasum -a 256 <bdi>\(file)</bdi></code></dd>

@@ -10,7 +10,8 @@ final class Delivery: Sendable {
         let body: [UInt8]
         let tag: String
         let modified: WallTime
-        let compressed: [UInt8]?
+        /// Nil until a client has accepted it.
+        var compressed: [UInt8]?
         /// The latest date with which a client may have got this version.
         var sent: WallTime
     }
@@ -40,37 +41,36 @@ final class Delivery: Sendable {
             visit.request.segments.joined(separator: "/"),
             WallTime(milliseconds: visit.site.now().milliseconds / 1000 * 1000)
         )
-        let version =
-            type.hasPrefix("application/rss")
-            ? version(response.body, in: feeds, as: path, at: now)
-            : version(
-                response.body, in: pages, as: "\(visit.language.tag) \(path)?\(head.queryText?.prefix(300) ?? "")",
-                at: now)
+        let isFeed = type.hasPrefix("application/rss")
+        let key = isFeed ? path : "\(visit.language.tag) \(path)?\(head.queryText?.prefix(300) ?? "")"
+        let version = version(response.body, in: isFeed ? feeds : pages, as: key, compressing: acceptsGzip, at: now)
         let compressed = acceptsGzip ? version.compressed : nil
-        response.fields += [
-            ("ETag", "\"\(version.tag)\(compressed == nil ? "" : "-gzip")\""),
-            ("Last-Modified", Feed.date(min(version.modified, now))),
-        ]
+        response.fields.append(("ETag", "\"\(version.tag)\(compressed == nil ? "" : "-gzip")\""))
+        // Pages have no date: after an unchanged index, wget would look at nothing below it.
+        if isFeed { response.fields.append(("Last-Modified", Feed.date(min(version.modified, now)))) }
         let isKnown =
             head.value(of: "if-none-match")?.contains(version.tag)
             ?? head.value(of: "if-modified-since").flatMap(HTTPDate.second).map {
-                $0 >= version.modified.milliseconds / 1000 && $0 <= now.milliseconds / 1000
+                isFeed && $0 >= version.modified.milliseconds / 1000 && $0 <= now.milliseconds / 1000
             }
         return isKnown == true ? WebResponse(.notModified, fields: response.fields) : response.with(gzip: compressed)
     }
 
-    private func version(_ body: [UInt8], in versions: RecentValues<Version>, as key: String, at now: WallTime)
+    private func version(
+        _ body: [UInt8], in versions: RecentValues<Version>, as key: String, compressing: Bool, at now: WallTime
+    )
         -> Version
     {
         let old = versions[key]
-        if let old, old.body == body, old.sent == now { return old }
+        if let old, old.body == body, old.sent == now, old.compressed != nil || !compressing { return old }
         // A client may have got the old version within the same second.
         var new =
             old.flatMap { $0.body == body ? $0 : nil }
             ?? Version(
                 body: body, tag: String(Base32.encode(Array(SHA256.hash(data: body))).prefix(20)),
-                modified: old?.sent == now ? now + .seconds(1) : now, compressed: Self.gzip(body), sent: now)
+                modified: old?.sent == now ? now + .seconds(1) : now, sent: now)
         new.sent = now
+        if compressing, new.compressed == nil { new.compressed = Self.gzip(body) }
         versions.keep(new, size: body.count + (new.compressed?.count ?? 0), as: key)
         return new
     }

@@ -31,7 +31,9 @@ final class PageCache: Sendable {
         let result: Result<WebResponse, any Error>
         do { result = .success(try await make()) } catch { result = .failure(error) }
         let expires = ContinuousClock.now + max(NodeConnection.longestAge, (.now - began) * Self.lifetimeFactor)
-        state.withLock { state in
+        state.withLock { [now = ContinuousClock.now] state in
+            // The list of a large folder takes megabytes.
+            for (name, page) in state.pages where page.expires < now { state.pages[name] = nil }
             if state.pages.count >= Self.limit, let first = state.pages.min(by: { $0.value.expires < $1.value.expires })
             {
                 state.pages[first.key] = nil

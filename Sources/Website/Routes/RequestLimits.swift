@@ -71,15 +71,19 @@ final class RequestLimits: Sendable {
         if count > 0 { try spend(count, of: parties(of: request, account), "You have asked for too many pages") }
     }
 
-    /// A bucket's listing costs traffic even if the page is not sent.
-    func chargeListing(of count: Int, to request: WebRequest) {
-        for _ in 0..<count / 50 { _ = try? spend(1, of: parties(of: request, nil), "") }
+    /// A bucket's listing costs traffic even if the page is not sent. A short one counts like a look-up of a file, and a long one
+    /// like pages.
+    func admitListing<Entry>(for request: WebRequest, _ list: () async throws -> [Entry]?) async throws -> [Entry]? {
+        try admit(request, by: nil)()
+        try admitStableName(from: request.household)
+        let entries = try await list()
+        for _ in 0..<(entries?.count ?? 0) / 50 { _ = try? spend(1, of: parties(of: request, nil), "") }
+        return entries
     }
 
     /// Stable names are links to files. Their limit is higher than that of pages, and separate from it, since a whole
     /// campus may download an episode from one address.
-    @discardableResult
-    func admitStableName(from household: AddressRange) throws(HTTPError) -> @Sendable () -> Void {
+    func admitStableName(from household: AddressRange) throws(HTTPError) {
         try spend(1, of: [.stableNames(household)], "You have opened too many links")
     }
 

@@ -68,6 +68,7 @@ struct Route: Sendable {
         Route("GET", "/f/:file", .anyone) { try await $0.readersFilePage() },
         Route("GET", "/robots.txt", .anyone) { try $0.robots() },
         Route("GET", "/-/oembed", .anyone) { try await $0.embedding() },
+        Route("GET", "/-/page", .anyone) { try await $0.pageOfPath() },
         Route("GET", "/-/player", .anyone) { try await $0.embeddedPlayer() },
         Route("GET", "/-/assets/:name", .anyone) { try Asset.response(named: $0.parameters[0]) },
 
@@ -103,6 +104,7 @@ struct Route: Sendable {
         Route("GET", "/-/statistics/downloads.csv", .publisher) { try await $0.accountDownloadsTable() },
         Route("POST", "/-/trees", .program, .bytes) { try await $0.changeTree() },
         Route("POST", "/-/trees/files", .program, .bytes) { try await $0.stageFiles() },
+        Route("PATCH", "/-/trees/files", .program, .bytes) { try await $0.continueFile() },
         Route("POST", "/-/trees/delete", .publisher, .form) { try await $0.deletePath() },
         Route("POST", "/-/sources/purge", .program, .bytes) { try await $0.purgeSource() },
         Route("GET", "/-/trees/downloads.csv", .publisher) { try await $0.pathDownloadsTable() },

@@ -49,8 +49,9 @@ extension Visit {
     }
 
     /// Writes the request's body into an upload, which is discarded if anything fails. A body in chunks may be as long as
-    /// the account has room.
+    /// the account has room. The parameter `upload` names one that takes the body's place.
     func receiveBody<Value>(as new: Upload, then use: (Upload) async throws -> Value) async throws -> Value {
+        guard !form.has("upload") else { return try await use(completedUpload(with: new.options)) }
         let (snapshot, sent) = (try await site.node.recent(), site.library.allowances.sent(by: account.name))
         var upload = new
         if request.head.isChunked {
@@ -80,7 +81,10 @@ extension Visit {
     }
 
     func continueUpload() async throws -> WebResponse {
-        let id = try ownUpload().id
+        try await continueUpload(ownUpload().id)
+    }
+
+    func continueUpload(_ id: String) async throws -> WebResponse {
         guard request.head.value(of: "content-type") == "application/partial-upload" else {
             throw HTTPError(.unsupportedMediaType, "A part of an upload has the type application/partial-upload.")
         }

@@ -32,9 +32,7 @@ extension Website {
                 ?? (isCurrent ? user(of: request, in: records) : nil))
         if route.isOfPaths { visit.member = library.shelf(named: parameters[0], at: request.head) }
         let account = visit.user?.account.name
-        let forgive =
-            try route.path == "/:account/:name"
-            ? limits.admitStableName(from: request.household) : limits.admit(request, by: account)
+        let forgive = try route.mayBeOfFolder ? {} : limits.admit(request, by: account)
         var response: WebResponse
         if let refusal = try await refusal(of: visit, at: route) {
             response = refusal
@@ -67,7 +65,7 @@ extension Website {
             response.replace(["Cache-Control": "no-store", "Referrer-Policy": "strict-origin"])
         }
         response = delivery.finish(response, of: visit)
-        try limits.admit(response, to: request, by: account)
+        if !route.mayBeOfFolder { try limits.admit(response, to: request, by: account) }
         try charge(response, to: visit, at: route)
         if visit.user?.account.role == .owner, route.access != .program, !route.path.hasSuffix("/events") {
             response.recipient = .owner
@@ -115,7 +113,9 @@ extension Website {
 
     /// A person reads the remark on the next page, and a program gets it with the response.
     private func tell(_ user: Visit.User?, ofMirrors remark: String, after answer: WebResponse) -> WebResponse {
-        if let user, user.session != nil { remarks.withLock { $0[user.account.name] = remark } }
+        if let user, user.session != nil {
+            remarks.withLock { $0[user.account.name] = ($0[user.account.name].map { $0 + " " } ?? "") + remark }
+        }
         var response =
             answer.status == .noContent
             ? WebResponse(
@@ -239,4 +239,6 @@ extension Website {
 extension Route {
     /// Whether it shows what an account or a source has published.
     fileprivate var isOfPaths: Bool { path.hasPrefix("/:account") && access == .anyone }
+    /// Listing a folder is part of downloading it, and has the limits of files. So these handlers limit their other answers themselves.
+    fileprivate var mayBeOfFolder: Bool { isOfPaths && !path.hasSuffix(StableName.feed) }
 }

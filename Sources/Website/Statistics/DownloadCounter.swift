@@ -20,8 +20,8 @@ struct DownloadCounter {
     private static let rangeLimit = 16
     /// The most rows that wait to be saved. Further downloads are not counted until then.
     private static let pendingLimit = 50_000
-    /// Anybody can write an account into a link. Further ones on a day count as the plain link.
-    private static let accountLinkLimit = 1000
+    /// Anybody can write an account or a path's mark into a link. Further ones of each kind on a day count as the plain link.
+    private static let linkLimit = 1000
 
     private enum Stage { case begun, partial, complete }
 
@@ -39,7 +39,7 @@ struct DownloadCounter {
     }
 
     private var day = 0
-    private var accountLinks: Set<FileID> = []
+    private var links = (accounts: Set<FileID>(), paths: Set<FileID>())
     /// The downloads by their hash. When `recent` is half of the limit, it replaces `older`.
     private var recent: [Int: Progress] = [:]
     private var older: [Int: Progress] = [:]
@@ -50,13 +50,10 @@ struct DownloadCounter {
     mutating func add(
         _ download: ReaderDownload, sent: Int64, speed: BitRate? = nil, from country: String, on today: Int
     ) {
-        if today != day { (day, recent, older, accountLinks) = (today, [:], [:], []) }
-        var id = download.file.id.statisticsID(for: download.account)
-        if download.account != nil, accountLinks.count < Self.accountLinkLimit { accountLinks.insert(id) }
-        if !accountLinks.contains(id) { id = download.file.id }
-        if download.file.isSegment { id = FileID(segmentsOf: download.file.publisher) }
+        if today != day { (day, recent, older, links) = (today, [:], [:], ([], [])) }
         let row = Row(
-            file: id, publisher: download.file.publisher, day: today, country: country, mirror: download.mirror)
+            file: id(of: download), publisher: download.file.publisher, day: today, country: country,
+            mirror: download.mirror)
         guard sent > 0, !download.isLikeCheck, pending.count < Self.pendingLimit || pending[row] != nil else { return }
 
         var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
@@ -81,10 +78,27 @@ struct DownloadCounter {
         }
     }
 
+    private mutating func id(of download: ReaderDownload) -> FileID {
+        func admits(_ id: FileID, to known: inout Set<FileID>) -> Bool {
+            if known.count < Self.linkLimit { known.insert(id) }
+            return known.contains(id)
+        }
+        let file = download.file.id
+        guard !download.file.isSegment else { return FileID(segmentsOf: download.file.publisher) }
+        if let mark = download.pathMark, case let id = file.statisticsID(atPathMarked: mark.value),
+            mark.isSure || admits(id, to: &links.paths)
+        {
+            return id
+        }
+        let id = file.statisticsID(for: download.account)
+        return id == file || admits(id, to: &links.accounts) ? id : file
+    }
+
     private mutating func advance(_ download: ReaderDownload, sent: Int64) -> (before: Stage, after: Stage) {
         var hasher = Hasher()
         hasher.combine(download.file.id)
         hasher.combine(download.account)
+        hasher.combine(download.pathMark?.value)
         hasher.combine(download.household)
         hasher.combine(download.userAgent)
         let key = hasher.finalize()

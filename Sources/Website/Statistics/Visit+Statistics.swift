@@ -41,9 +41,8 @@ extension Visit {
     private var counted: [Publication] { (records.index.byAccount[account.name] ?? []).filter(\.standsAlone) }
 
     private func accountStatistics() async throws -> FileStatistics {
-        let name = account.name
-        let paths = try await site.library.database.perform { try $0.treeFiles(of: name, in: "").map(\.file) }
-        let files = counted.flatMap(\.statisticsIDs) + paths.map { site.library.statisticsID(of: $0, for: name) }
+        let paths = try await site.library.statisticsIDs(ofPathsOf: account.name)
+        let files = counted.flatMap(\.statisticsIDs) + paths.values.joined()
         let speed = try await site.readerSpeed(of: files)
         return FileStatistics(try await site.downloads(of: files), speed: speed, today: site.now().day)
     }

@@ -86,17 +86,21 @@ extension Website: DownloadObserver {
         }
         try limits.admitCounts(report.counts.count, from: member)
         let (snapshot, today) = (try await node.recent(), now().day)
-        let counts = report.counts.filter { count in
-            (today - DownloadReport.days...today + 1).contains(count.day) && count.country == Self.known(count.country)
-                && (snapshot.posting(here: count.file) != nil || library.file(countedAs: count.file) != count.file
-                    || snapshot.facts.withdrawnNames[count.file] != nil
-                    || count.file == FileID(segmentsOf: settings.node)
-                    || library.read {
-                        $0.index.statisticsIDs.contains(count.file) || $0.index.everByFile[count.file] != nil
-                    })
+        let possible = report.counts.filter {
+            (today - DownloadReport.days...today + 1).contains($0.day) && $0.country == Self.known($0.country)
+        }
+        let known = Set(possible.map(\.file)).filter { id in
+            snapshot.posting(here: id) != nil || library.file(countedAs: id) != id
+                || snapshot.facts.withdrawnNames[id] != nil || id == FileID(segmentsOf: settings.node)
+                || library.read { $0.index.statisticsIDs.contains(id) || $0.index.everByFile[id] != nil }
         }
         do {
-            try await library.database.perform { try $0.replace(downloads: counts, servedBy: member) }
+            try await library.database.perform { database in
+                let counts = try possible.filter {
+                    try known.contains($0.file) || database.file(countedAtPathAs: $0.file, mustBeOwn: true) != nil
+                }
+                try database.replace(downloads: counts, servedBy: member)
+            }
             exchanged.withLock { $0.isStale = true }
         } catch {
             throw HTTPError(.unavailable, "This node cannot save the counts now.")

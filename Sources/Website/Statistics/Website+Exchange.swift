@@ -44,7 +44,12 @@ extension Website: ExchangeStatistics {
         case .file:
             let published = Dictionary(
                 library.records.publications.all.map { ($0.statisticsID, $0.name) }, uniquingKeysWith: min)
-            rows = sums.byFile.map {
+            let byFile = try await library.database.perform { database in
+                try Dictionary(
+                    sums.byFile.map { (try database.file(countedAtPathAs: $0, mustBeOwn: false) ?? $0, $1) },
+                    uniquingKeysWith: +)
+            }
+            rows = byFile.map {
                 ExchangeView.Row(
                     "\($0)", published[$0] ?? snapshot.name(ofFile: library.file(countedAs: $0)) ?? "\($0)", $1)
             }

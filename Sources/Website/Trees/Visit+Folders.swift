@@ -19,6 +19,7 @@ extension Visit {
         let segments = request.segments
         guard try await shelf.isFolder(segments) else { throw HTTPError.notFound }
         if let redirect = redirectToSlash { return redirect }
+        guard !form.has("format") else { return try await folderList() }
         return try await respond(caching: "index \(segments.map(PercentEncoding.encode))") {
             Page(title: segments.joined(separator: "/") + "/", content: try await index(), language: language)
         }
@@ -30,7 +31,11 @@ extension Visit {
         return WebResponse(
             .found,
             fields: [
-                ("Location", "/\(TreePath.encoded(request.segments.joined(separator: "/")))/"),
+                (
+                    "Location",
+                    "/\(TreePath.encoded(request.segments.joined(separator: "/")))/"
+                        + (request.head.queryText.map { "?" + $0 } ?? "")
+                ),
                 ("Cache-Control", "no-cache"),
             ])
     }
@@ -49,35 +54,55 @@ extension Visit {
         let items: [Markup] =
             folders.map { #"<li><a href="\#(PercentEncoding.encode($0))/">\#($0)/</a></li>"# }
             + files.enumerated().map { place, file in
-                Self.item(for: file, checksums.map { Self.checksum($0[place], of: file.name) }, in: text)
+                let hasPage = checksums != nil || PlayerKind(MediaType.of(name: file.name)) != nil
+                return Self.item(
+                    for: file, page: hasPage ? page(of: file) : nil,
+                    checksums.map { Self.checksum($0[place], of: file.name) }, in: text)
             }
         return """
             <form class="wide index">\(markup: .list(items))</form>
-            \(markup: try await notes(hasFiles: !files.isEmpty))
+            \(markup: try await notes())
             """
     }
 
-    private func notes(hasFiles: Bool) async throws -> Markup {
+    /// A button, unless a browser asks for a tree. A program would fetch the file twice, and a crawler would have a source's hashed.
+    private func page(of file: FolderEntry) -> Markup {
+        let path = (request.segments + [file.name]).joined(separator: "/")
+        let word = language.word(PlayerKind(MediaType.of(name: file.name)) == nil ? .details : .play)
+        return file.file == nil || !request.head.acceptsHTML
+            ? #" · <button formaction="/-/page" name="path" value="\#(path)">\#(word)</button>"#
+            : #" · <a rel="nofollow" href="/-/page?path=\#(TreePath.encoded(path))">\#(word)</a>"#
+    }
+
+    private func notes() async throws -> Markup {
         let (appeal, account, text) = (try await shelf.appeal(), request.segments[0], language)
         let mirrors = site.settings.mirrorHosts(request.segments.joined(separator: "/") + "/")
-        let checking: Markup = """
-            <p class="take">\(text.word(.checkFolderAdvice)) \(text.word(.placeholder))</p>
-            <dl class="facts">\(markup: Self.checksumCommands(for: "FILE"))</dl>
+        let snapshot = try await site.node.recent()
+        let node = (member == nil ? nil : snapshot.facts.networkURL) ?? snapshot.siteURL(of: account)
+        let hasSums = site.library.sources.settings[account]?.s3 == nil
+        let whole: Markup = """
+            <p class="take">\(text.word(.wholeFolderAdvice))</p>
+            <p><code>potluck get \(node)/\(TreePath.encoded(request.segments.joined(separator: "/")))/</code></p>
+            <p class="take">\(text.word(hasSums ? .checkListAdvice : .checkFolderAdvice))</p>
+            <form class="actions">\(if: hasSums, #"<button class="plain" name="format" value="sha256">SHA256SUMS</button>"#)\
+            <button class="plain" name="format" value="json">JSON</button></form>
             """
         return """
-            <div class="folds">\(if: hasFiles, .folded(text.word(.checkHeading), checking))\
+            <div class="folds">\(markup: .folded(text.word(.wholeFolder), whole))\
             \(markup: appeal?.call(for: account, in: text))\
             \(markup: .thanks(to: mirrors + (appeal?.names(for: account) ?? []), in: text))</div>
             """
     }
 
-    private static func item(for file: FolderEntry, _ checksum: Markup?, in text: any ReaderLanguage) -> Markup {
+    private static func item(for file: FolderEntry, page: Markup?, _ checksum: Markup?, in text: any ReaderLanguage)
+        -> Markup
+    {
         let date = file.modified.flatMap {
             (0...WallTime.latest.milliseconds / 1000).contains($0) ? text.date(WallTime(milliseconds: $0 * 1000)) : nil
         }
         let facts = [file.length.map(text.size), date].compactMap(\.self).joined(separator: " · ")
         return """
-            <li><a href="\(PercentEncoding.encode(file.name))">\(file.name)</a><small>\(facts)</small>\(markup: checksum)</li>
+            <li><a href="\(PercentEncoding.encode(file.name))">\(file.name)</a><small>\(facts)\(markup: page)</small>\(markup: checksum)</li>
             """
     }
 

@@ -37,26 +37,35 @@ extension Visit {
 
     func deleteFile() async throws -> WebResponse {
         let name = try requestedName()
-        try await meetingConditions(on: name) { current in
+        let staying = try await meetingConditions(on: name) { current in
             guard current != nil else { throw HTTPError(.notFound, "There is no file at this address.") }
-            try await site.library.end(name)
+            return try await visible(among: site.library.end(name))
         }
-        return WebResponse(.noContent)
+        // nginx takes no head of more than 4 kB.
+        var room = 3000
+        let links = staying.map(\.link).prefix {
+            room -= $0.utf8.count + 30
+            return room > 0
+        }
+        return WebResponse(.noContent, fields: links.map { ("Link", "<\($0)>; rel=duplicate") })
     }
 
     /// A post needs its length, so a body in chunks goes to the disk first.
-    private func stageBody(named name: String) async throws -> FileID {
-        guard request.head.isChunked else {
+    func stageBody(named name: String) async throws -> FileID {
+        guard request.head.isChunked || form.has("upload") else {
             return try await site.library.stage(upload(named: name), for: account.name)[0]
         }
         return try await receiveBody(as: newUpload(PublishingOptions(name: name), length: 0)) { upload in
             let post = try postRequest(name, length: Int(upload.offset))
             // Its bytes must not count twice against the account's disk.
             try await site.library.change { $0.uploads[upload.id]?.length = .zero }
-            let file = try await site.library.stage(
-                .one(post, site.library.uploads.open(upload).bytes), for: account.name)[0]
+            let bytes = site.library.uploads.open(upload).bytes
+            let file: Result<FileID, any Error>
+            do { file = .success(try await site.library.stage(.one(post, bytes), for: account.name)[0]) } catch {
+                file = .failure(error)
+            }
             try? await site.library.uploads.discard(upload.id)
-            return file
+            return try file.get()
         }
     }
 

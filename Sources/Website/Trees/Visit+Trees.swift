@@ -26,13 +26,15 @@ extension Visit {
                 .unavailable, "This node is reading other long lists of files; try again in a minute.",
                 pause: .seconds(60))
         }
-        return try await json(FolderChoices(of: site.library).apply(TreeChange(wholeBody()) { form[$0] }))
+        var view = try await FolderChoices(of: site.library).apply(TreeChange(wholeBody()) { form[$0] })
+        view.staying = view.staying.map(visible)
+        return try json(view)
     }
 
     func stageFiles() async throws -> WebResponse {
         guard !form.has("path") else { return try await stageUnlessSecret() }
         guard form["name"].isEmpty else {
-            return try await json(site.library.stage(upload(named: form["name"]), for: account.name))
+            return try await json([stageBody(named: form["name"])])
         }
         guard request.head.contentLength <= PostBatch.bodyLimit.bytes else {
             throw AdminError(.tooLarge, "The files of a batch can have \(PostBatch.contentLimit) together.")
@@ -67,19 +69,27 @@ extension Visit {
         return try await json(site.library.stage(.one(post, whole), for: account.name))
     }
 
-    /// The downloads of each path of the account's tree, and for an owner those of the sources too.
+    /// The downloads of each path, or with `folders` their sums. An owner gets those of all accounts and sources.
     func pathDownloadsTable() async throws -> WebResponse {
-        let name = account.name
-        var paths = try await site.library.database.perform { try $0.treeFiles(of: name, in: "") }.map {
-            ("\(name)/\($0.path)", site.library.statisticsID(of: $0.file, for: name))
-        }
-        if account.role == .owner { paths += await site.library.sourcePaths().map { ($0.path, $0.file) } }
         try await site.saveDownloads()
-        let totals = try await site.downloadTotals(of: paths.map(\.1))
-        let rows = paths.compactMap { path, file in
-            totals[file].map { "\(path.csvCell),\($0.complete),\($0.partial),\($0.bytes.bytes)\r\n" }
+        let paths = try await site.library.statisticsIDs(ofPathsOf: account.role == .owner ? nil : account.name)
+        let totals = try await site.downloadTotals(of: Array(paths.values.joined()))
+        var sums: [String: DownloadTotals] = [:]
+        for (path, ids) in paths {
+            guard case let own = ids.compactMap({ totals[$0] }), !own.isEmpty else { continue }
+            let segments = TreePath.segments(of: path)
+            let folders = segments.indices.dropFirst().map { segments[..<$0].joined(separator: "/") + "/" }
+            for name in form.has("folders") ? folders : [path] { sums[name] = own.reduce(sums[name] ?? .zero, +) }
+        }
+        let rows = sums.sorted { $0.key < $1.key }.map {
+            "\($0.csvCell),\($1.complete),\($1.partial),\($1.bytes.bytes)\r\n"
         }
         return .csv("path,complete,partial,bytes\r\n" + rows.joined(), named: "downloads")
+    }
+
+    /// What other accounts have published is for the owner alone.
+    func visible(among claims: [ClaimView]) -> [ClaimView] {
+        claims.filter { account.role == .owner || $0.account == account.name }
     }
 
     /// For the first page after signing in.
@@ -90,8 +100,10 @@ extension Visit {
         if let tree { folders.insert((account.name, "\(English().files(tree.paths)) · \(tree.stored.shown)"), at: 0) }
         let hasSources = account.role == .owner && !site.library.sources.settings.isEmpty
         if account.role == .owner {
-            // Commands and build jobs publish for these, and nobody signs in to see it.
-            let others = records.accounts.all.filter { $0.password == nil }.map(\.name).sorted()
+            // Commands and build jobs publish for accounts without a password, and nobody signs in to see it.
+            let others = records.accounts.all.filter {
+                $0.name != account.name && ($0.password == nil || records.trees[$0.name] != nil)
+            }.map(\.name).sorted()
             folders += others.compactMap { name in
                 let count = (records.trees[name]?.paths ?? 0) + (records.index.byAccount[name]?.count ?? 0)
                 return count > 0 ? (name, English().files(count)) : nil
@@ -111,7 +123,7 @@ extension Visit {
         let purge = Markup.folded("Purge changed files", postForm(to: "/-/purge", changed, button: "Purge"))
         return .section(
             "Folders", nil,
-            #"\#(markup: .list(items))<p><a href="/-/trees/downloads.csv">Downloads of each path as CSV</a></p>\#(if: tree != nil, deletion)\#(if: hasSources, purge)"#
+            #"\#(markup: .list(items))<p><a href="/-/trees/downloads.csv">Downloads of each path as CSV</a> · <a href="/-/trees/downloads.csv?folders">Sums by folder</a></p>\#(if: tree != nil, deletion)\#(if: hasSources, purge)"#
         )
     }
 
@@ -134,8 +146,13 @@ extension Visit {
     func deletePath() async throws -> WebResponse {
         var change = TreeChange(try TreeFolder(checking: "\(account.name)/\(form["path"])"))
         (change.deletes, change.keeps) = (true, .zero)
-        guard !change.folder.path.isEmpty, try await site.library.apply(change).deleted > 0 else {
+        guard !change.folder.path.isEmpty, case let view = try await site.library.apply(change), view.deleted > 0 else {
             throw AdminError(.unusable, "You have no folder or file “\(form["path"].excerpt)”.")
+        }
+        if case let names = visible(among: view.staying ?? []).map(\.shownName), !names.isEmpty {
+            let remark =
+                "The same content stays as \(HumanReadable.list(names.prefix(100).map(\.self), of: names.count))."
+            site.remarks.withLock { $0[account.name] = remark }
         }
         return .redirect(to: "/", .removed)
     }

@@ -6,6 +6,8 @@ import Transport
 /// A node elsewhere, at which a token lets this program publish for one account.
 struct RemoteNode: TreeReceiver {
     static let tokenVariable = "POTLUCK_TOKEN"
+    /// Sending a shorter file again takes less than resuming it.
+    private static let leastResumed = ByteCount.megabytes(8)
 
     let account: String
     private let url: String
@@ -44,9 +46,7 @@ struct RemoteNode: TreeReceiver {
         let display = ProgressDisplay(source.name, total: file.length)
         defer { display.end() }
         do {
-            let answer = try await httpClient.upload(
-                file, as: source, request("PUT", name.path, parameters), progress: { display.update($0) }, or: complaint
-            )
+            let answer = try await send(file, as: source, "PUT", name.path, parameters) { display.update($0) }
             guard answer.status == 201, let link = answer.head.fields.value(of: "location") else {
                 throw refusal(in: answer)
             }
@@ -68,8 +68,70 @@ struct RemoteNode: TreeReceiver {
     }
 
     func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID] {
-        try await value(
-            of: httpClient.upload(file, as: source, request("POST", "/-/trees/files", parameters), or: complaint))
+        try await value(of: send(file, as: source, "POST", "/-/trees/files", parameters) { _ in })
+    }
+
+    /// Makes a request whose body is a file.
+    private func send(
+        _ file: StableFile, as source: PostSource, _ method: String, _ path: String, _ parameters: [String: String],
+        progress: @escaping @Sendable (ByteCount) -> Void
+    ) async throws -> HTTPClientResponse {
+        let place = TreePath.mark(of: "\(path) \(parameters["folder"] ?? "") \(source.path)")
+        guard file.length >= Self.leastResumed, let upload = try await upload(file, as: source, at: place, progress)
+        else {
+            return try await httpClient.upload(
+                file, as: source, request(method, path, parameters), progress: progress, or: complaint)
+        }
+        var request = request(method, path, parameters.merging(["upload": upload]) { $1 })
+        request.body = []
+        do { return try await httpClient.send(request) } catch { throw complaint(about: error) }
+    }
+
+    /// Sends what the node lacks of a file, and goes on after a lost connection for as long as that brings progress.
+    /// - Returns: the upload's ID; nil if the node takes the file only as a whole, which needs half the disk.
+    private func upload(
+        _ file: StableFile, as source: PostSource, at place: UInt64, _ progress: @escaping @Sendable (ByteCount) -> Void
+    ) async throws -> String? {
+        let parameters = [
+            "id": "\(try file.id())", "length": "\(file.length.bytes)", "name": source.name, "place": "\(place)",
+        ]
+        func part(from offset: Int64) -> HTTPClientRequest {
+            var request = request("PATCH", "/-/trees/files", parameters)
+            request.fields += [
+                ("Content-Type", "application/partial-upload"), ("Upload-Complete", "?0"),
+                ("Upload-Offset", "\(offset)"),
+            ].map(HeaderField.init)
+            return request
+        }
+        var failure: (offset: Int64, error: CommandError)?
+        while true {
+            var question = part(from: 0)
+            question.body = []
+            let fields: [HeaderField]
+            do { fields = try await httpClient.send(question).head.fields } catch { throw complaint(about: error) }
+            guard let id = fields.value(of: "potluck-upload"),
+                let offset = fields.value(of: "upload-offset").flatMap({ Int64($0) })
+            else { return nil }
+            guard offset < file.length.bytes else { return id }
+            if let failure, offset <= failure.offset { throw failure.error }
+            lseek(file.descriptor, Int(offset), SEEK_SET)
+            defer { lseek(file.descriptor, 0, SEEK_SET) }
+            let rest = UploadSource(descriptor: file.descriptor, length: file.length - ByteCount(offset)) { _ in
+                FileVersion(descriptor: file.descriptor) == file.version
+            }
+            do {
+                let answer = try await httpClient.upload(part(from: offset), from: rest) {
+                    progress(ByteCount(offset) + $0)
+                }
+                guard answer.status != 204 else { return id }
+                failure = (offset, refusal(in: answer))
+            } catch .declined, .sourceTooShort {
+                throw SourceChanged()
+            } catch {
+                failure = (offset, complaint(about: error))
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
     }
 
     private func tell<Value: Decodable>(_ path: String, _ parameters: [String: String], _ body: [UInt8]) async throws

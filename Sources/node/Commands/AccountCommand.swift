@@ -93,9 +93,31 @@ struct AccountCommand: AsyncParsableCommand {
         @Argument(help: "The account's name.")
         var name: String
 
+        @Flag(name: .shortAndLong, help: "Do not ask first.")
+        var yes = false
+
         @OptionGroup var commonOptions: CommonOptions
 
-        func run() async throws { try await perform(AccountRequest(.remove, name: name), commonOptions) }
+        func run() async throws {
+            let daemon = try commonOptions.data.daemon()
+            let account = try StableName.account(typed: name)
+            if let tree = try? await daemon.change([], ["folder": account]) {
+                let names = try await (daemon.ask(AdminAPI.Path.names) as [StableNameView]).filter {
+                    $0.name.hasPrefix(account + "/")
+                }
+                let paths =
+                    tree.others > 0 ? ["\(HumanReadable.count(tree.others, "path", "paths")) below \(tree.link)"] : []
+                Terminal.remark("These addresses stop working:")
+                for line in [tree.link, tree.link + StableName.feed] + paths + names.prefix(20).map(\.link) {
+                    Terminal.remark("  " + line)
+                }
+                if names.count > 20 { Terminal.remark("  and \(names.count - 20) more stable names") }
+                guard yes || Terminal.confirms("Remove the account “\(account)”?") else {
+                    throw CommandError("Nothing was removed.", isCancellation: true)
+                }
+            }
+            try await perform(AccountRequest(.remove, name: name), commonOptions)
+        }
     }
 
     struct Token: AsyncParsableCommand {

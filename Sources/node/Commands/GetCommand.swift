@@ -11,15 +11,19 @@ import Transport
 struct GetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "get",
-        abstract: "Download a file from several nodes at once, and verify every piece.",
+        abstract: "Download a file or a folder from several nodes at once, and verify every piece.",
         discussion: """
             You do not need a node of your own. The link is enough to verify the file, and a node that sends wrong data is \
             not asked again. If the download is interrupted, run the same command again, and it continues where it stopped. \
             Until it is complete, the file is called <name>.part.
 
+            With the link of a folder, it copies all files in it and below it. Later runs fetch only what has changed, and \
+            delete the files that they have fetched and that are gone. Files that you have changed or added stay.
+
             Examples:
               \(program) get http://192.0.2.1:8080/f/…/holiday.mp4
               \(program) get http://192.0.2.1:8080/f/…/holiday.mp4 -o /tmp/
+              \(program) get https://potluck.example.org/conference/2027/ -o talks
               \(program) get holiday.mp4              a file that your running node knows
             """)
 
@@ -43,13 +47,21 @@ struct GetCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     func run() async throws {
-        let link = try await file.link(at: data, trusting: tlsAuthority)
         var settings = HTTPClient.Settings()
         settings.authority = tlsAuthority ?? ProcessInfo.processInfo.environment["NODE_TLS_AUTHORITY"]
         if let authority = settings.authority, access(authority, R_OK) != 0 {
             throw CommandError("The authority's certificate \(authority.printable) cannot be read; check the path.")
         }
         let httpClient = try HTTPClient(settings: settings)
+        // A file and a folder may have one name. A slash at the end then means the folder.
+        let folder = FolderDownload(file.text, into: output, force: force, trusting: tlsAuthority, httpClient)
+        let isFolderFirst = file.text.hasSuffix("/")
+        if isFolderFirst, try await folder?.run() == true { return }
+        let link: FileLink
+        do { link = try await file.link(at: data, trusting: tlsAuthority) } catch {
+            guard !isFolderFirst, let folder, await folder.exists(), try await folder.run() else { throw error }
+            return
+        }
         let manifest = try await FileMetadataClient(link, httpClient).manifest()
         // The same content may have been posted under several names. The link contains the name to use.
         let name = link.name.isEmpty ? manifest.posting.name : link.name

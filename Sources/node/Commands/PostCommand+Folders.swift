@@ -11,9 +11,10 @@ extension PostCommand {
 
     func validateFolderOptions() throws {
         if isFolder || files.count > 1 { try episode.check(for: nil) }
-        guard isFolder || !delete && keep == nil else {
+        guard isFolder || !delete && keep == nil && !dryRun else {
             throw ValidationError(
-                "--delete and --keep apply to a folder with --as, and “\(files.first?.excerpt ?? "")” is none.")
+                "--delete, --keep and --dry-run apply to a folder with --as, and “\(files.first?.excerpt ?? "")” is none."
+            )
         }
         let given = [
             ("--name", name != nil), ("--type", mediaType != nil), ("--to", to != nil), ("--private", isPrivate),
@@ -57,6 +58,7 @@ extension PostCommand {
                 Terminal.remark(line)
             }
         }
+        guard !dryRun else { return }
         if let warning = await ReplicationWaiter.warning(daemon) { Terminal.remark(warning) }
         for id in files where wait {
             let detail: FileDetailView = try await daemon.ask("\(AdminAPI.Path.files)/\(id)")
@@ -86,18 +88,27 @@ extension PostCommand {
             }
             parameters["keep"] = "\(seconds)"
         }
-        let interrupt = InterruptHandler { "Run the command again to finish it; what was sent is not sent again." }
+        let interrupt = InterruptHandler { [what = node == nil ? "files that have arrived are" : "what was sent is"] in
+            "Run the command again to finish it; \(what) not sent again."
+        }
         defer { withExtendedLifetime(interrupt) {} }
+        let before = try? await receiver.change([], ["folder": "\(target)"])
+        guard !dryRun || before == nil || before?.addedPaths != nil else {
+            throw CommandError("That node is too old for --dry-run; its owner has to update it.")
+        }
+        parameters["dry"] = dryRun ? "1" : nil
         let (view, ids) = try await FolderSender(
             folder: files[0], target: target, parameters: parameters,
-            chosen: choices.relative(to: files[0], postedAs: target, at: receiver), receiver: receiver,
-            announce: announce
+            chosen: choices.relative(to: files[0], postedAs: target, after: before?.choices ?? []), before: before,
+            receiver: receiver, announce: announce
         ).send()
         if !json, let remark = view.remark { Terminal.remark(remark) }
-        if json { try Terminal.printJSON(view) } else { Terminal.print(view.link) }
-        Terminal.remark(
-            "\(view.added) added, \(view.changed) changed, \(view.deleted) deleted, \(view.unchanged) unchanged.")
-        if view.deleted > 0, keep == nil {
+        if json { try Terminal.printJSON(view) } else if !dryRun { Terminal.print(view.link) }
+        if !json { print(changesIn: view) }
+        let counts =
+            "\(view.added) added, \(view.changed) changed, \(view.deleted) deleted, \(view.unchanged) unchanged."
+        Terminal.remark(dryRun ? "Nothing was changed. Without --dry-run: " + counts : counts)
+        if view.deleted > 0, keep == nil, !dryRun {
             Terminal.remark("Deleted files can be opened for one more hour, for readers who have an old index.")
         }
         if view.others > 0 {
@@ -106,5 +117,18 @@ extension PostCommand {
             )
         }
         return ids
+    }
+
+    /// A dry run has these as its result, and names all.
+    private func print(changesIn view: TreeView) {
+        for (word, paths) in [
+            ("added", view.addedPaths), ("changed", view.changedPaths), ("deleted", view.deletedPaths),
+        ] {
+            let (all, limit) = (paths ?? [], dryRun ? Int.max : 200)
+            for path in all.prefix(limit) {
+                dryRun ? Terminal.print("\(word): \(path)") : Terminal.remark("  \(word): \(path)")
+            }
+            if all.count > limit { Terminal.remark("  \(word): \(all.count - limit) more, which --json names too") }
+        }
     }
 }

@@ -21,7 +21,8 @@ struct PostCommand: AsyncParsableCommand {
             With --as, you also get a link that always leads to the latest version.
 
             A folder is posted with --as, and its files get their paths below that name. Posting it again sends only what has \
-            changed, and all changes appear at one moment. Hidden files and links that lead out of it are left out.
+            changed, and all changes appear at one moment. Hidden files and links that lead out of it are left out, \
+            unless you name them with --include.
 
             If a folder, or a list of several files, has a private key, a password file or a database dump, the command \
             names these files and stops. Run it again with --exclude or --include for each. For a folder, the node \
@@ -131,6 +132,9 @@ struct PostCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "For a folder: how long replaced and deleted files stay, or 0. Default: 1h.", valueName: "time"))
     var keep: String?
+
+    @Flag(help: "For a folder: only name the files that would be added, changed and deleted.")
+    var dryRun = false
 
     @OptionGroup var choices: ChoiceOptions
 

@@ -15,7 +15,7 @@ struct UnpostCommand: AsyncParsableCommand {
             With a link, an ID or a file's name, this ends everything that has the same content, also the episodes and \
             paths of accounts. With account/name, it ends that content in this account, and in no other. With --only, it \
             ends just the name that you give. On a terminal, it asks before it ends more than you have named. An episode \
-            always takes its image and the files that corrections have replaced with it.
+            always takes its image and the files that corrections have replaced with it, and a path takes its earlier files.
 
             If this node has left a network, the members there are not told; they delete their copies when this node \
             joins that network again.
@@ -57,6 +57,8 @@ struct UnpostCommand: AsyncParsableCommand {
                 guard !commonOptions.json else { continue }
                 Terminal.print(Self.sentence(view, option: daemon.option))
                 for line in Self.endedLines(view) { Terminal.print(line) }
+                let remaining = view.remaining ?? []
+                Self.name(staying: (remaining.count > 5 ? remaining : []) + (view.staying ?? []))
                 if let remark = view.mirrorRemark { Terminal.print(remark) }
                 if let remark = Self.remark(on: view, among: known) { Terminal.remark(remark) }
             }
@@ -124,6 +126,7 @@ struct UnpostCommand: AsyncParsableCommand {
                 "“\(folder)” is removed, with \(HumanReadable.count($0.deleted, "file", "files")); any copies on other nodes are deleted, "
                     + "unless the same content has another name here."
             )
+            Self.name(staying: $0.staying ?? [])
         }
         let mirrors: [MirrorView] = try await daemon.ask(AdminAPI.Path.mirrors)
         if !commonOptions.json, let remark = mirrors.map(\.mirror).remark(onWithdrawing: ["\(folder)"]) {
@@ -131,6 +134,10 @@ struct UnpostCommand: AsyncParsableCommand {
         }
         if view.isHeld == true { Terminal.remark(Self.heldRemark) }
         return true
+    }
+
+    private static func name(staying claims: [ClaimView]) {
+        for claim in claims { Terminal.print("  the same content stays: \(claim.name) (\(claim.shownKind))") }
     }
 
     /// Points out files of other nodes with the same name: the user may have meant one of them.

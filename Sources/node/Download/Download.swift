@@ -19,6 +19,8 @@ final class Download: Sendable {
         /// How often each holder's redirects have led to wrong data.
         var wrongDetours: [String: Int] = [:]
         var lastProblem: String?
+        /// By the URLs that have answered in the end.
+        var sent: [String: Int64] = [:]
     }
 
     /// The result of fetching a run of consecutive pieces.
@@ -32,6 +34,8 @@ final class Download: Sendable {
 
     private let manifest: Manifest
     private let link: FileLink
+    /// Further parameters for the holders.
+    private let parameters: String
     private let part: PartFile
     private let httpClient: HTTPClient
     private let state: Mutex<State>
@@ -50,15 +54,21 @@ final class Download: Sendable {
     /// How often a holder's redirects may lead to wrong data before the holder is excluded. This is a multiple of
     /// `parallelism`, because all parallel requests may fail at once.
     static let wrongDetourLimit = 3 * parallelism
+    /// `DownloadCounter.leastBytes`
+    static let leastCounted: Int64 = 960_000
     static let refreshInterval = Duration.seconds(10)
     static let idleInterval = Duration.milliseconds(100)
 
     init(
-        _ manifest: Manifest, link: FileLink, into part: PartFile, present: Bitfield, httpClient: HTTPClient,
+        _ manifest: Manifest, link: FileLink, pathMark: UInt64? = nil, into part: PartFile, present: Bitfield,
+        httpClient: HTTPClient,
         progress: @escaping @Sendable (ByteCount) -> Void, remark: @escaping @Sendable (String) -> Void
     ) {
         self.manifest = manifest
         self.link = link
+        parameters =
+            "&part" + (link.account.map { "&by=\($0)" } ?? "")
+            + (pathMark.map { "&for=" + String($0, radix: 16) } ?? "")
         self.part = part
         self.httpClient = httpClient
         self.progress = progress
@@ -76,6 +86,13 @@ final class Download: Sendable {
             for _ in 0..<Self.parallelism { workers.addTask { try await self.work() } }
             try await workers.waitForAll()
         }
+        // The node that has sent most counts the download.
+        guard let best = state.withLock(\.sent).max(by: { $0.value < $1.value }),
+            best.value >= Self.leastCounted, best.value < manifest.posting.length.bytes
+        else { return }
+        var request = HTTPClientRequest("GET", "\(best.key)?direct\(parameters)&finished")
+        (request.usesProxy, request.range, request.timeLimit) = (true, 0..<1, .seconds(5))
+        _ = try? await httpClient.send(request)
     }
 
     /// Updates the list of holders. If the node in the link names none, that node itself is used as a holder.
@@ -191,7 +208,7 @@ final class Download: Sendable {
         let range = manifest.geometry.bytes(of: pieces)
         let whole = 0..<manifest.posting.length.bytes
         // Without `direct`, all holders would send this reader to the one that they expect to be fastest.
-        let query = state.withLock { $0.detours[url] } ?? "direct" + (link.account.map { "&by=\($0)" } ?? "")
+        let query = state.withLock { $0.detours[url] } ?? "direct" + parameters
         var asked = FileLink(url) == nil ? url : "\(url)?\(query)"
         var answer: HTTPClientResponse
         var hops = 0
@@ -231,6 +248,9 @@ final class Download: Sendable {
                 return .unavailable("\(asked) sent wrong data", rest: nil)
             }
             return .corrupt(piece: wrong)
+        }
+        if FileLink(asked) != nil {
+            state.withLock { $0.sent[String(asked.prefix { $0 != "?" }), default: 0] += Int64(range.count) }
         }
         return .finished
     }

@@ -3,6 +3,7 @@ import Catalogue
 import CoreFoundation
 import Foundation
 import Primitives
+import Storage
 
 /// The file of an unfinished download: `<name>.part`, in the directory of the final file. A name that is too long is
 /// shortened. The file is sparse, and is locked while a process writes to it.
@@ -93,6 +94,11 @@ final class PartFile: Sendable {
         return hasher.finish()
     }
 
+    /// Like `digests`, with the SHA-256.
+    func hash(length: ByteCount) throws -> (digests: FileDigests, sha256: Bytes32) {
+        try hashFile(on: descriptor, length: length, path: path)
+    }
+
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws {
         var rest = bytes[...]
         var offset = offset
@@ -106,8 +112,9 @@ final class PartFile: Sendable {
     }
 
     /// Flushes the file to disk, then renames it to its final name.
-    func become(_ destination: String) throws {
-        guard fsync(descriptor) == 0, rename(path, destination) == 0 else {
+    /// - Parameter flushing: false for one of many small files, each of which would wait for the disk.
+    func become(_ destination: String, flushing: Bool = true) throws {
+        guard !flushing || fsync(descriptor) == 0, rename(path, destination) == 0 else {
             throw Self.complaint(errno, "“\(path.printable)” cannot be renamed")
         }
     }

@@ -13,12 +13,7 @@ struct FileHashes {
     private let cache: URL?
 
     init(of folder: String, environment: [String: String] = ProcessInfo.processInfo.environment) {
-        var name = WholeFileHasher()
-        Array((resolvedPath(folder) ?? folder).utf8).withUnsafeBytes { name.update($0) }
-        let caches =
-            environment["XDG_CACHE_HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
-            ?? environment["HOME"].map { $0 + "/.cache" }
-        cache = caches.map { URL(filePath: "\($0)/potluck/\(name.finish().hexadecimal.prefix(32)).json") }
+        cache = URL(cacheFor: resolvedPath(folder) ?? folder, environment: environment)
         known =
             cache.flatMap { try? JSONDecoder().decode([FileVersion: FileID].self, from: Data(contentsOf: $0)) } ?? [:]
     }
@@ -39,9 +34,23 @@ struct FileHashes {
     /// Without a cache, the next run only takes longer.
     func save(_ files: [FolderScan.File]) {
         let large = Set(files.map(\.version).filter { $0.length >= Self.leastKept })
-        guard let cache, !large.isEmpty else { return }
-        try? FileManager.default.createDirectory(
-            at: cache.deletingLastPathComponent(), withIntermediateDirectories: true)
-        try? JSONEncoder().encode(known.filter { large.contains($0.key) }).write(to: cache, options: .atomic)
+        if !large.isEmpty { cache?.cache(known.filter { large.contains($0.key) }) }
+    }
+}
+
+extension URL {
+    /// A file in the user's cache; nil if the user has no home.
+    init?(cacheFor subject: String, environment: [String: String] = ProcessInfo.processInfo.environment) {
+        var name = WholeFileHasher()
+        Array(subject.utf8).withUnsafeBytes { name.update($0) }
+        let given = environment["XDG_CACHE_HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
+        guard let caches = given ?? environment["HOME"].map({ $0 + "/.cache" }) else { return nil }
+        self.init(filePath: "\(caches)/potluck/\(name.finish().hexadecimal.prefix(32)).json")
+    }
+
+    /// Ignores a failure, as a cache may.
+    func cache(_ value: some Encodable) {
+        try? FileManager.default.createDirectory(at: deletingLastPathComponent(), withIntermediateDirectories: true)
+        try? JSONEncoder().encode(value).write(to: self, options: .atomic)
     }
 }

@@ -35,13 +35,15 @@ struct FolderScan {
     let root: String
     private let target: TreeFolder
     private let choices: [PathChoice]
+    /// With those that the node remembers. They include hidden files, but no links: such a link may lead elsewhere by now.
+    private let allChoices: [PathChoice]
 
     /// Throws if anything cannot be read, since `--delete` would take it for deleted.
-    init(_ folder: String, for target: TreeFolder, choices: [PathChoice]) throws {
+    init(_ folder: String, for target: TreeFolder, choices: [PathChoice], after remembered: [PathChoice] = []) throws {
         guard let root = resolvedPath(folder) else {
             throw CommandError(PostSource.reason(errno, for: folder.printable))
         }
-        (self.root, self.target, self.choices) = (root, target, choices)
+        (self.root, self.target, self.choices, allChoices) = (root, target, choices, remembered + choices)
         try read(root, as: "", within: [root])
     }
 
@@ -51,6 +53,12 @@ struct FolderScan {
 
     static func remark(leavingOut paths: [String], as reason: Reason) -> String {
         "Left out (\(reason.rawValue)): \(HumanReadable.list(paths.prefix(5).map { "“\($0.printable)”" }, of: paths.count))."
+            + ([.hidden, .outside].contains(reason) ? " Name such a file with --include to publish it." : "")
+    }
+
+    /// What is still in the folder, and so must not be deleted.
+    var kept: [String] {
+        leftOut.filter { $0.key != .excluded }.values.joined().filter { (try? target.path(of: $0)) != nil }
     }
 
     /// About the files that a source would hold back for their rights or their names, unless the owner has chosen.
@@ -82,8 +90,11 @@ struct FolderScan {
     private mutating func add(_ name: String, in folder: String, as path: String, within above: [String]) throws
         -> Reason?
     {
-        func isHidden(_ name: String) -> Bool { name.utf8.first == UInt8(ascii: ".") }
-        guard !isHidden(name) else { return .hidden }
+        func isHidden(_ names: [String], isFolder: Bool) -> Bool {
+            names.contains(where: \.isHiddenName) && !allChoices.opens(names, in: "\(target)", isFolder: isFolder)
+        }
+        let names = TreePath.segments(of: path)
+        guard !isHidden(names, isFolder: true) else { return .hidden }
         guard path != StableName.feed || !target.path.isEmpty else { return .feed }
         var (real, facts) = (folder + "/" + name, stat())
         guard lstat(real, &facts) == 0 else {
@@ -93,16 +104,20 @@ struct FolderScan {
         }
         if facts.st_mode & S_IFMT == S_IFLNK {
             guard let resolved = resolvedPath(real), stat(resolved, &facts) == 0 else { return .broken }
-            guard pathSegments(of: resolved, in: root)?.contains(where: isHidden) == false else { return .outside }
+            let isInside = pathSegments(of: resolved, in: root).map {
+                !isHidden($0, isFolder: facts.st_mode & S_IFMT == S_IFDIR)
+            }
+            guard isInside == true || choices.names(target.fullPath(of: path)) else { return .outside }
             real = resolved
         }
+        guard facts.st_mode & S_IFMT == S_IFDIR || !isHidden(names, isFolder: false) else { return .hidden }
         _ = try target.path(of: path)
         switch facts.st_mode & S_IFMT {
         case S_IFREG where !choices.isEmpty && choices.includes(target.fullPath(of: path)) == false: return .excluded
         case S_IFREG:
             files.append(File(path: path, realPath: real, version: FileVersion(facts)))
             let isOwners = facts.st_mode & (S_IRGRP | S_IROTH) == 0
-            if isOwners || Privacy(ofPath: [name]) != nil
+            if isOwners || Privacy(ofPath: [name]) == .program
                 || above.contains(where: { rules[$0]?.closes(pathSegments(of: real, in: "/") ?? []) == true })
             {
                 lookingPrivate.append(path)

@@ -16,6 +16,8 @@ struct FolderSender {
     let parameters: [String: String]
     /// The paths in the folder that the command includes and excludes.
     let chosen: (include: [String], exclude: [String])
+    /// The node's answer to an empty list; nil if it lacks the account.
+    let before: TreeView?
     let receiver: any TreeReceiver
     /// Called before files are sent, with their lengths.
     let announce: ([ByteCount]) async throws -> Void
@@ -26,7 +28,10 @@ struct FolderSender {
         var unsaid = ["include": chosen.include, "exclude": chosen.exclude].filter { !$1.isEmpty }.mapValues {
             $0.joined(separator: "\n")
         }
-        var (hashes, scan) = (FileHashes(of: folder), try FolderScan(folder, for: target, choices: given))
+        func look() throws -> FolderScan {
+            try FolderScan(folder, for: target, choices: given, after: before?.choices ?? [])
+        }
+        var (hashes, scan) = (FileHashes(of: folder), try look())
         scan.remarks.forEach { Terminal.remark($0) }
         defer { hashes.save(scan.files) }
         for _ in 0...StableFile.attempts {
@@ -36,27 +41,27 @@ struct FolderSender {
             }
             var ids: [FileID] = []
             for file in scan.files { if let id = try await hashes.id(of: file) { ids.append(id) } }
-            let files = exchange(&scan, with: try FolderScan(folder, for: target, choices: given)).files
+            let files = exchange(&scan, with: try look()).files
             guard ids.count == files.count,
                 files.elementsEqual(scan.files, by: { $0.path == $1.path && $0.version == $1.version })
             else { continue }
             let view = try await receiver.change(
-                zip(ids, files).flatMap { "\($0) \($1.path)\n".utf8 },
+                list(of: ids, in: scan),
                 parameters.merging(exchange(&unsaid, with: [:])) { $1 })
             view.withdrawalRemarks?.forEach { Terminal.remark($0) }
             let choices = view.choices ?? given
             let wanted = zip(ids, files).filter {
                 choices.isEmpty || choices.includes(target.fullPath(of: $1.path)) != false
             }
-            guard !view.missing.isEmpty else {
+            var unsent = Set(view.missing)
+            try checkForSecrets(wanted.filter { unsent.contains($0.0) }.map(\.1), choices)
+            guard !view.missing.isEmpty, parameters["dry"] == nil else {
                 if let paths = view.excluded?.map({ String($0.trimmingPrefix("\(target)")) }) {
                     Terminal.remark(FolderScan.remark(leavingOut: paths, as: .excluded))
                 }
                 if let remark = scan.privateRemark(after: choices) { Terminal.remark(remark) }
                 return (view, wanted.map(\.0))
             }
-            var unsent = Set(view.missing)
-            try checkForSecrets(wanted.filter { unsent.contains($0.0) }.map(\.1), choices)
             let missing = wanted.filter { id, _ in unsent.remove(id) != nil }
             let sent = try await stage(missing.map(\.1))
             for (id, file) in missing where !sent.contains(id) { hashes.forget(file) }
@@ -64,6 +69,17 @@ struct FolderSender {
         throw CommandError(
             "“\(folder.printable)” keeps changing, so readers still get its earlier state; post it when it is complete."
         )
+    }
+
+    private func list(of ids: [FileID], in scan: FolderScan) -> [UInt8] {
+        // A node of version 0.5 takes only IDs and paths.
+        guard before == nil || before?.addedPaths != nil else {
+            return zip(ids, scan.files).flatMap { "\($0) \($1.path)\n".utf8 }
+        }
+        return zip(ids, scan.files).flatMap { "\($0)@\($1.version.modified / 1_000_000_000) \($1.path)\n".utf8 }
+            + scan.kept.prefix(max(0, parameters["delete"] == nil ? TreeChange.fileLimit - ids.count : .max)).flatMap {
+                "- \($0)\n".utf8
+            }
     }
 
     /// Only new content is read, since the account has published the rest already.

@@ -10,7 +10,8 @@ import Storage
 struct ChoiceOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Publish this file of a folder although it seems to be secret; * stands for any text. Can be repeated.",
+            "Publish this file of a folder although it is hidden, is a link that leads out, or seems to be secret; * stands for any text. "
+                + "Can be repeated.",
             valueName: "path"))
     var include: [String] = []
 
@@ -21,13 +22,13 @@ struct ChoiceOptions: ParsableArguments {
     var exclude: [String] = []
 
     /// The paths as the node takes them. A user may also type one as the shell completes it, or as readers see it, and
-    /// may exclude a file of a subfolder by its name alone.
+    /// may exclude a file of a subfolder, or include one that is left out, by its name alone.
     /// - Throws: if an exclusion matches nothing, since the file that was meant would be published.
-    func relative(to folder: String, postedAs target: TreeFolder, at receiver: any TreeReceiver) async throws -> (
+    func relative(to folder: String, postedAs target: TreeFolder, after known: [PathChoice]) throws -> (
         include: [String], exclude: [String]
     ) {
         guard !include.isEmpty || !exclude.isEmpty else { return ([], []) }
-        let scan = try FolderScan(folder, for: target, choices: [])
+        let scan = try FolderScan(folder, for: target, choices: [], after: known)
         let paths = scan.files.map(\.path) + scan.leftOut.values.joined()
         func readings(of typed: String) -> [String] {
             let segments = TreePath.segments(of: typed)
@@ -48,8 +49,7 @@ struct ChoiceOptions: ParsableArguments {
             meant = meant ?? all.first { access("\(scan.root)/\($0)", F_OK) == 0 }
             if meant == nil {
                 // A script goes on naming a file that is gone.
-                let known = try? await receiver.change([], ["folder": "\(target)"]).choices
-                let patterns = (known ?? []).compactMap { pathSegments(of: $0.pattern, in: "\(target)") }
+                let patterns = known.compactMap { pathSegments(of: $0.pattern, in: "\(target)") }
                 meant = PathChoice.first(of: all, matching: patterns.map { $0.joined(separator: "/") })
             }
             guard let meant else {
@@ -59,7 +59,15 @@ struct ChoiceOptions: ParsableArguments {
             }
             excluded.append(meant)
         }
-        return (include.map { PathChoice.first(of: readings(of: $0), matching: paths) ?? $0 }, excluded)
+        let leftOut = Array(scan.leftOut.values.joined())
+        let included = include.flatMap { typed in
+            let isAnywhere =
+                !typed.contains("/")
+                && (typed.isHiddenName || PathChoice.first(of: ["*/" + typed], matching: leftOut) != nil)
+            return [PathChoice.first(of: readings(of: typed), matching: paths) ?? typed]
+                + (isAnywhere ? ["*/" + typed] : [])
+        }
+        return (included, excluded)
     }
 }
 

@@ -66,6 +66,13 @@ struct FolderOrigin: Origin {
         }
     }
 
+    /// Those of these paths that readers get.
+    func files(at paths: [[String]]) async throws -> [SourceFile] {
+        try await inFolder(on: .global(qos: .utility)) { root in
+            paths.compactMap { if case .file(let file) = try? root.item(at: $0) { file } else { nil } }
+        }
+    }
+
     /// Hashing a file in its place checks that it has not changed.
     func inspection(of reading: OriginReading) -> any Inspection { NoInspection() }
 
@@ -139,7 +146,9 @@ struct FolderOrigin: Origin {
         try await queue.perform {
             do {
                 return try work(
-                    SourceFolder(at: path, beside: dataDirectory, screen: screening.screen(isStrict: isStrict)))
+                    SourceFolder(
+                        at: path, beside: dataDirectory, opens: screening.opening,
+                        screen: screening.screen(isStrict: isStrict)))
             } catch let error as StorageError {
                 throw OriginFailure(.unreadable, advice(error))
             }

@@ -18,7 +18,7 @@ from harness.tree_scene import TreeScene
 from harness.visitors import account
 from tests.proxies import NAMES, PRINTABLE
 from tests.sources import ESCAPES
-from tests.trees import tree_clients, tree_secrets, tree_uploads
+from tests.trees import tree_archives, tree_clients, tree_secrets, tree_uploads
 
 LONG = False
 MANY_FILES = 10_000
@@ -185,7 +185,13 @@ def many(scene: TreeScene) -> None:
 CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.syncing, tree_clients.checksums, tree_clients.hls)
 CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget", "rclone", "ffmpeg"
 SECRETS = named(tree_secrets.posted, tree_secrets.exclusions, tree_secrets.sources, tree_secrets.inherited, tree_secrets.full_disk)
+ARCHIVES = named(
+    tree_archives.counts, tree_archives.dates, tree_archives.dry_run, tree_archives.own_files, tree_archives.resuming, tree_archives.takedown,
+    tree_archives.watching,
+)  # fmt: skip
 SCENES = [
+    ScenePlan("archives", setup, ARCHIVES, ("ffmpeg", *browsers.CHROMIUM)),
+    *separate(setup, named(tree_archives.rounds), "wget", "rclone", "lftp"),
     ScenePlan("posting", setup, named(counts, paths, changes, commands, restarts)),
     ScenePlan("secrets", setup, SECRETS, (Release.V0_4.program,)),
     ScenePlan("clients", setup, CLIENTS, CLIENT_PACKAGES),

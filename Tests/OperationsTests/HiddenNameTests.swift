@@ -1,0 +1,23 @@
+import Operations
+import Testing
+
+@Suite("A hidden name") struct HiddenNameTests {
+    private func opened(by included: [String], excluding excluded: [String] = []) throws -> [String] {
+        let choices = try PathChoice.all(including: included, excluding: excluded, in: "lab/.v1")
+        return [".zarray", "a/.zarray", "a/.old.zarray", ".git/HEAD", ".git/config", ".git/.lock", "a/../b"].filter {
+            choices.opens($0.split(separator: "/").map(String.init), in: "lab/.v1/", isFolder: false)
+        }
+    }
+
+    @Test func `is not included with everything, with its folder, or by its ending`() throws {
+        #expect(try opened(by: ["*", "a", "*array", "*/HEAD"]) == [])
+    }
+
+    @Test func `is included by a pattern that spells its dot`() throws {
+        #expect(try opened(by: [".z*"]) == [".zarray"])
+        #expect(try opened(by: ["*.zarray"]) == [".zarray", "a/.zarray"])
+        #expect(try opened(by: ["*", ".git/HEAD"]) == [".git/HEAD"])
+        #expect(
+            try opened(by: [".git", "a/.*"], excluding: [".git/config", "a/.old*"]) == ["a/.zarray", ".git/HEAD"])
+    }
+}
