@@ -13,6 +13,14 @@ import Testing
         #expect(try opened(by: ["*", "a", "*array", "*/HEAD"]) == [])
     }
 
+    @Test func `stays excluded when a script repeats the pattern that has included it`() throws {
+        let pattern = try PathChoice.all(including: [".z*"], excluding: [], in: "lab")
+        let choices = try pattern.adding(PathChoice.all(including: [], excluding: [".zshrc"], in: "lab"))
+        #expect(choices.adding(pattern).includes("lab/.zshrc") == false)
+        let named = try PathChoice.all(including: [".zshrc"], excluding: [], in: "lab")
+        #expect(choices.adding(named).includes("lab/.zshrc") == true)
+    }
+
     @Test func `is included by a pattern that spells its dot`() throws {
         #expect(try opened(by: [".z*"]) == [".zarray"])
         #expect(try opened(by: ["*.zarray"]) == [".zarray", "a/.zarray"])

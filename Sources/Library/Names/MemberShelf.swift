@@ -274,9 +274,13 @@ extension FileLink {
 
 extension Records {
     public func namedFile(_ publication: Publication) -> NamedFile {
-        NamedFile(
+        // A tree may have had the name, until just before the publication's own file has arrived.
+        let inTree = trees[publication.account].map { _ in publication.postedAt + .seconds(-1) }
+        return NamedFile(
             publication.file, name: publication.name, account: publication.accountInLinks,
             namedAt: publication.postedAt,
-            earlierNaming: publication.stableName.flatMap { index.earlierNamings[$0] })
+            earlierNaming: publication.stableName.flatMap {
+                [inTree, index.earlierNamings[$0]].compactMap(\.self).max()
+            })
     }
 }

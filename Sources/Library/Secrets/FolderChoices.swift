@@ -20,7 +20,7 @@ public struct FolderChoices: Sendable {
     public func apply(_ list: TreeChange) async throws -> TreeView {
         let account = list.folder.account
         let remarks = list.isDry ? [] : try await choose(list.choices, for: account, at: nil)
-        let choices = library.read { $0.choices(of: account) } + (list.isDry ? list.choices : [])
+        let choices = library.read { $0.choices(of: account) }.adding(list.isDry ? list.choices : [])
         let excluded =
             choices.allSatisfy(\.isIncluded)
             ? [] : list.files.keys.filter { choices.includes("\(account)/\($0)") == false }
@@ -30,6 +30,7 @@ public struct FolderChoices: Sendable {
         if list.isDry, list.choices.contains(where: { !$0.isIncluded }) {
             let ended = try await treePaths(of: account).filter { list.choices.includes($0) == false }
             let all = Set(ended + (view.deletedPaths ?? []))
+            view.others = max(0, view.others - (all.count - view.deleted))
             (view.deleted, view.deletedPaths) = (all.count, all.sorted())
         }
         view.excluded = excluded.isEmpty ? nil : excluded.sorted().map { "\(account)/\($0)" }
@@ -115,8 +116,8 @@ public struct FolderChoices: Sendable {
         guard !new.isEmpty else { return [] }
         let all = try await library.change { records in
             if place == nil { _ = try records.account(named: owner) }
-            var record = ChoiceRecord(owner: owner, place: place, choices: records.choices(of: owner, at: place))
-            for choice in new { record.choices = record.choices.filter { $0.pattern != choice.pattern } + [choice] }
+            let record = ChoiceRecord(
+                owner: owner, place: place, choices: records.choices(of: owner, at: place).adding(new))
             guard record.choices.count <= PathChoice.limit else {
                 throw AdminError(
                     .tooLarge, "“\(owner)” can have \(PathChoice.limit) choices; name folders, or use * in a path.")

@@ -46,6 +46,14 @@ extension Library: PathBackend {
     /// The link of the file at a path, which is posted if it has not been yet. Its node is empty.
     public func link(at segments: [String], for request: WebRequest) async throws -> FileLink {
         let encoded = "/" + TreePath.encoded(segments.joined(separator: "/"))
+        if segments.count == 2,
+            let publication = read({ $0.index.byName[StableName(account: segments[0], name: segments[1])] })
+        {
+            if let reason = refusal(of: publication) { throw HTTPError(reason) }
+            var link = FileLink(node: "", file: publication.file, name: publication.name)
+            link.account = publication.accountInLinks
+            return link
+        }
         guard segments.count > 1,
             let file = try await find(PathRequest(segments, encoded: encoded, for: request), mustBePosted: true),
             case .posted(let id) = file.content

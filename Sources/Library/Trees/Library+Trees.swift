@@ -154,6 +154,8 @@ extension Library {
         summary.records += more
         summary.note(ended: (replaced + (tree.deletes ? unlisted : [])).map(\.length))
         change.records.trees.save(summary)
+        let isTakedown = tree.deletes && tree.keeps == .zero
+        let ended = isTakedown ? try unlisted + database.endKeptFiles(of: name, in: tree.folder.path, at: now) : []
         if new.count + view.deleted > 0 {
             try database.changeTree(
                 of: name, adding: new, ending: replaced + (tree.deletes ? unlisted : []),
@@ -170,13 +172,11 @@ extension Library {
         if account.limits.disk != nil || summary.records <= Self.measuredFactor * (1 + new.count + view.deleted) {
             try change.measureTree(of: name)
         }
-        var ended: [TreeFile] = []
-        if tree.deletes, tree.keeps == .zero {
+        if isTakedown {
             for old in change.heldWithdrawals == nil ? [] : unlisted {
                 guard let claim = try change.liveClaim(on: old.file, at: old.path, of: name) else { continue }
                 change.heldWithdrawals?.append(HeldWithdrawal(of: claim, at: now))
             }
-            ended = try unlisted + database.endKeptFiles(of: name, in: tree.folder.path, at: now)
             let paths = Set(ended.map(\.path).filter(tree.lacks))
             (view.deleted, view.deletedPaths) = (paths.count, named(paths))
         }

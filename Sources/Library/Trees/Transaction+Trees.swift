@@ -46,7 +46,8 @@ extension Transaction {
     }
 
     /// One name has one audience. So a publication that is hidden or withdrawn takes with it the path that has its name
-    /// and one of its files, and the paths of the documents that accompany no other public episode.
+    /// and one of its files, and the paths of the documents that accompany no other public episode. A withdrawal also ends
+    /// the tree's files from which it has taken the name.
     /// - Returns: the claims that have ended.
     @discardableResult
     mutating func endPathsWithTheirPublications() throws -> [Claim] {
@@ -69,10 +70,15 @@ extension Transaction {
         let others = own.filter { $0.isListed && !$0.hasEnded(at: now) }
         let names = Dictionary(grouping: others, by: \.file).mapValues { Set($0.map { $0.firstName ?? $0.name }) }
         let (replaced, companions) = (Dictionary(grouping: own, by: \.replacedIn), Companions(among: others))
+        let offered = Set(names.values.joined())
         var ended: [Claim] = []
         for old in hidden {
             let name = old.firstName ?? old.name
-            for file in ([old] + replaced[old.id, default: []]).map(\.file) where names[file]?.contains(name) != true {
+            var files = Set(([old] + replaced[old.id, default: []]).map(\.file))
+            if old.hasLostName != true, records.publications[old.id]?.isWithdrawn == true, !offered.contains(name) {
+                files.formUnion(try database.treeFiles(of: old.account, at: name).map(\.file))
+            }
+            for file in files.sorted() where names[file]?.contains(name) != true {
                 guard let claim = try liveClaim(on: file, at: name, of: old.account) else { continue }
                 records.publications[old.id]?.hasLostName = nil
                 ended.append(claim)

@@ -68,6 +68,15 @@ extension [PathChoice] {
     /// What the latest choice for a path says; nil if there is none.
     public func includes(_ path: String) -> Bool? { last { $0.matches(path) }?.isIncluded }
 
+    /// A script repeats its options, and must not publish by a pattern what has been excluded since. So such an inclusion keeps
+    /// its place.
+    public func adding(_ new: [PathChoice]) -> [PathChoice] {
+        new.reduce(self) { all, choice in
+            let isOverruled = all.drop { $0 != choice }.contains { !$0.isIncluded && choice.matches($0.pattern) }
+            return choice.isIncluded && isOverruled ? all : all.filter { $0.pattern != choice.pattern } + [choice]
+        }
+    }
+
     /// Whether the hidden names on a path are included. As in a shell, a pattern has to spell their dots, so neither `*` nor a
     /// folder above stands for them.
     /// - Parameters:

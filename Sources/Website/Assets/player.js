@@ -219,7 +219,10 @@
         const bytes = new Uint8Array(await (await fetch(track.src, { credentials: "omit" })).arrayBuffer());
         let text = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
         if (text.includes("\ufffd")) text = new TextDecoder("windows-1252").decode(bytes);
-        if (!text.startsWith("WEBVTT")) text = `WEBVTT\n\n${text.replace(/^.*-->.*$/gm, line => line.replaceAll(",", "."))}`;
+        if (!text.startsWith("WEBVTT")) {
+            const cues = text.replace(/\{\\.*?\}/g, "").replace(/<(?!\/?[a-z].*?>)/gi, "&lt;");
+            text = `WEBVTT\n\n${cues.replace(/^.*-->.*$/gm, line => line.replace(/[,.](\d+)/g, (_, part) => `.${part.padEnd(3, "0")}`))}`;
+        }
         const converted = /** @type {HTMLTrackElement} */ (track.cloneNode());
         converted.src = URL.createObjectURL(new Blob([text], { type: "text/vtt" }));
         const { mode } = track.track;

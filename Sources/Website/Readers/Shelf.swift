@@ -76,11 +76,22 @@ struct OwnShelf: Shelf {
         let entries = try await treeEntries(in: segments, limit: limit + 1)
         guard entries.count <= limit else { return entries }
         let snapshot = try await snapshot(with: entries)
-        return entries.filter { entry in
-            guard let file = entry.file else { return true }
+        return entries.compactMap { entry in
+            guard let file = entry.file else { return entry }
             let path = StableName(account: name, name: TreePath.composed(segments.dropFirst() + [entry.name]))
+            guard records.index.byName[path] == nil else { return self.entry(ofPublication: entry.name, snapshot) }
             return library.permit(for: file, at: path).access.refusal == nil && snapshot.posting(here: file) != nil
+                ? entry : nil
         }
+    }
+
+    /// Nil unless this stable name leads to a file now.
+    func entry(ofPublication spelled: String, _ snapshot: NodeSnapshot) -> FolderEntry? {
+        guard let publication = records.index.byName[StableName(account: name, name: TreePath.composed([spelled]))],
+            library.refusal(of: publication) == nil, let length = snapshot.posting(here: publication.file)?.length
+        else { return nil }
+        return FolderEntry(
+            name: spelled, length: length, file: publication.file, modified: publication.postedAt.milliseconds / 1000)
     }
 
     func checksums(of entries: [FolderEntry], in segments: [String]) async throws -> [Bytes32?] {
@@ -95,10 +106,9 @@ struct OwnShelf: Shelf {
     /// A shared snapshot may be older than the latest post.
     private func snapshot(with entries: [FolderEntry]) async throws -> NodeSnapshot {
         let recent = try await site.node.recent()
-        guard entries.contains(where: { $0.file.map { recent.posting(here: $0) == nil } == true }) else {
-            return recent
-        }
-        return try await site.node.current()
+        let files = entries.flatMap { [$0.file, records.index.byName[StableName(account: name, name: $0.name)]?.file] }
+        return files.contains { $0.map { recent.posting(here: $0) == nil } == true }
+            ? try await site.node.current() : recent
     }
 
     private func sourceEntries(in segments: [String], limit: Int) async throws -> [FolderEntry]? {

@@ -30,6 +30,7 @@ extension Visit {
     func channelPage() async throws -> WebResponse {
         let shelf = shelf
         guard let channel = try await requestedChannel() else { return try await folderPage() }
+        guard !form.has("format") || parameters.count > 1 else { return try await folderList() }
         let hasIndex = try await shelf.isFolder(request.segments)
         if hasIndex,
             channel.key != parameters.joined(separator: "/") || !shelf.hasPublications || redirectToSlash != nil

@@ -42,6 +42,7 @@ extension Visit {
             isClaimedByMember: file.isClaimedByMember)
         (link.name, link.account) = (permit.name ?? file.name, permit.ownerInLinks)
         if linkedPublication == nil, let publication { (link.name, link.account) = (publication.name, account) }
+        if publication == nil, form.has("path"), let name = await path(of: link)?.last { link.name = name }
         let (path, type) = (link.path, publication?.shownType ?? file.mediaType)
         let (player, cover) = (PlayerKind(type), description?.cover?.path)
         let isPicture = Self.pictureTypes.contains(type) && file.length <= Self.previewLimit

@@ -53,7 +53,13 @@ extension Visit {
         var (files, folders, count) = ([FolderList.File](), [[String]()], 0)
         let shelf = shelf
         while let folder = folders.popLast() {
-            let entries = try await shelf.entries(in: request.segments + folder, limit: TreeChange.fileLimit)
+            var entries = try await shelf.entries(in: request.segments + folder, limit: TreeChange.fileLimit)
+            if request.segments.count == 1, folder.isEmpty, let own = shelf as? OwnShelf, own.hasPublications {
+                let snapshot = try await site.node.current()
+                entries += own.stableNames().subtracting(entries.map(\.name)).compactMap {
+                    own.entry(ofPublication: $0, snapshot)
+                }
+            }
             let own = entries.filter { $0.length != nil }
             count += entries.count - own.count
             guard max(count, files.count + own.count) <= TreeChange.fileLimit else { throw Self.listTooLong }

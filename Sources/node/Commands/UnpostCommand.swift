@@ -115,7 +115,7 @@ struct UnpostCommand: AsyncParsableCommand {
     /// Returns false if the argument is no folder of a tree. Other paths with the same content stay.
     private func removeFolder(at daemon: DaemonClient) async throws -> Bool {
         guard files.words.count == 1, files.words[0].hasSuffix("/"),
-            let folder = try? TreeFolder(checking: files.words[0]),
+            let folder = try? TreeFolder(checking: StableName(link: files.words[0])?.description ?? files.words[0]),
             (try? await daemon.change([], ["folder": "\(folder)"])) != nil
         else { return false }
 

@@ -30,9 +30,16 @@ final class FolderCopy: Sendable {
         var tag: String?
     }
 
+    /// One file cannot be had, but the others may.
+    struct Skipped: Error { let reason: String }
+
+    /// A run that is killed forgets what it has written in this time.
+    private static let savingInterval = Duration.seconds(10)
+
     let root: String
     let memory: Mutex<Memory>
     private let cache: URL?
+    private let saved = Mutex(ContinuousClock.now)
 
     /// - Parameter folder: its path at the node. Another folder in the same directory has files of its own.
     init(at root: String, of folder: String) {
@@ -51,7 +58,7 @@ final class FolderCopy: Sendable {
         if let known, known.version == version { return (known, true) }
         let descriptor = facts.st_mode & S_IFMT == S_IFREG ? open("\(root)/\(path)", O_RDONLY | O_CLOEXEC) : -1
         guard descriptor >= 0 else {
-            throw CommandError("“\(path.printable)” is in the way, and is no readable file; move it away.")
+            throw Skipped(reason: "is in the way, and is no readable file; move it away")
         }
         defer { close(descriptor) }
         let (digests, sha256) = try hashFile(on: descriptor, length: version.length, path: path)
@@ -60,21 +67,29 @@ final class FolderCopy: Sendable {
 
     /// Its name is short, and is that of no file.
     func part(for path: String, length: ByteCount) throws -> PartFile {
-        try makeFolder(root)
+        guard makeFolder(root) else {
+            throw CommandError("The directory “\(root.printable)” cannot be made; choose another place with -o.")
+        }
         return try PartFile(path: "\(root)/.potluck-\(TreePath.mark(of: path)).part", length: length)
     }
 
     func keep(_ part: PartFile, as file: FolderList.File, sha256: String, id: FileID, flushing: Bool) throws {
         let path = "\(root)/\(file.path)"
-        try makeFolder(
-            String(decoding: path.utf8[..<(path.utf8.lastIndex(of: UInt8(ascii: "/")) ?? path.endIndex)], as: UTF8.self)
-        )
+        let folder = path.utf8[..<(path.utf8.lastIndex(of: UInt8(ascii: "/")) ?? path.endIndex)]
+        guard makeFolder(String(decoding: folder, as: UTF8.self)) else {
+            throw Skipped(reason: "needs a directory that cannot be made; move away the file that has its name")
+        }
         if let date = file.modified.map({ timespec(tv_sec: Int($0), tv_nsec: 0) }) {
             utimensat(AT_FDCWD, part.path, [date, date], 0)
         }
         try part.become(path, flushing: flushing)
         memory.withLock {
             $0.files[file.path] = FileVersion(path: path).map { Known(version: $0, sha256: sha256, id: id) }
+        }
+        saved.withLockIfAvailable { saved in
+            guard saved + Self.savingInterval < .now else { return }
+            save()
+            saved = .now
         }
     }
 
@@ -100,12 +115,10 @@ final class FolderCopy: Sendable {
         }
     }
 
-    private func makeFolder(_ path: String) throws {
-        guard access(path + "/", F_OK) != 0 else { return }
+    private func makeFolder(_ path: String) -> Bool {
+        guard access(path + "/", F_OK) != 0 else { return true }
         // Another file's download may be making it too.
         try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        guard access(path + "/", F_OK) == 0 else {
-            throw CommandError("The directory “\(path.printable)” cannot be made; choose another place with -o.")
-        }
+        return access(path + "/", F_OK) == 0
     }
 }

@@ -14,8 +14,7 @@ final class FolderDownload: Sendable {
     private static let attempts = 4
     private static let longestPause = Duration.seconds(60)
 
-    /// One file cannot be had, but the others may.
-    private struct Skipped: Error { let reason: String }
+    private typealias Skipped = FolderCopy.Skipped
 
     /// Ends with a slash.
     private let url: String
@@ -60,6 +59,7 @@ final class FolderDownload: Sendable {
         defer { display.end() }
         try await update(
             list.files.filter { $0.size < Self.leastInPieces.bytes }, atOnce: Self.parallelism.whole, display)
+        copy.save()
         try await update(
             list.files.filter { $0.size >= Self.leastInPieces.bytes }, atOnce: Self.parallelism.inPieces, display)
         display.end()

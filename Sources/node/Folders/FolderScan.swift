@@ -43,7 +43,7 @@ struct FolderScan {
         guard let root = resolvedPath(folder) else {
             throw CommandError(PostSource.reason(errno, for: folder.printable))
         }
-        (self.root, self.target, self.choices, allChoices) = (root, target, choices, remembered + choices)
+        (self.root, self.target, self.choices, allChoices) = (root, target, choices, remembered.adding(choices))
         try read(root, as: "", within: [root])
     }
 
@@ -114,6 +114,7 @@ struct FolderScan {
         _ = try target.path(of: path)
         switch facts.st_mode & S_IFMT {
         case S_IFREG where !choices.isEmpty && choices.includes(target.fullPath(of: path)) == false: return .excluded
+        case S_IFREG where isLinkToExcluded(path, real): return .excluded
         case S_IFREG:
             files.append(File(path: path, realPath: real, version: FileVersion(facts)))
             let isOwners = facts.st_mode & (S_IRGRP | S_IROTH) == 0
@@ -127,5 +128,11 @@ struct FolderScan {
         default: return .special
         }
         return nil
+    }
+
+    private func isLinkToExcluded(_ path: String, _ real: String) -> Bool {
+        guard real != "\(root)/\(path)", let own = pathSegments(of: real, in: root) else { return false }
+        return allChoices.includes(target.fullPath(of: own.joined(separator: "/"))) == false
+            && !allChoices.names(target.fullPath(of: path))
     }
 }

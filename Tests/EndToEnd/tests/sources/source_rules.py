@@ -120,7 +120,8 @@ class OwnSite(Site):
     def change(self, server: str, lines: str) -> None:
         self.__exit__()
         lines = lines.replace("header_up -Forwarded", "header_up -Forwarded\ntrusted_proxies 127.0.0.1")
-        self.start("\n".join([lines, server] if self.name == "apache" else [server, lines]).replace("ROOT", str(self.root)))
+        server = server.replace("ROOT", str(self.root))
+        self.start("\n".join([lines, server] if self.name == "apache" else [server, lines]))
 
 
 class OwnNginx(OwnSite, NginxSite):

@@ -187,7 +187,7 @@ CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget
 SECRETS = named(tree_secrets.posted, tree_secrets.exclusions, tree_secrets.sources, tree_secrets.inherited, tree_secrets.full_disk)
 ARCHIVES = named(
     tree_archives.counts, tree_archives.dates, tree_archives.dry_run, tree_archives.own_files, tree_archives.resuming, tree_archives.takedown,
-    tree_archives.watching,
+    tree_archives.single_files, tree_archives.watching,
 )  # fmt: skip
 SCENES = [
     ScenePlan("archives", setup, ARCHIVES, ("ffmpeg", *browsers.CHROMIUM)),

@@ -133,6 +133,10 @@ def dry_run(scene: TreeScene) -> None:
     said = scene.run("potluck post --as dry/ --delete . 2>&1", root)
     expect("the post does not name", [line for line in lines if line not in said], [])
     expect("  the index", scene.index("dry/"), ["z/", "link", "new", "old", "same"])
+    scene.run("mkdir raw; echo raw >raw/patients; ln -s raw latest", root)
+    for arguments in "--exclude raw", "":
+        scene.publish(root, "dry/", arguments)
+        expect("a link to what is excluded", scene.status("dry/latest/patients"), 404)
 
 
 def own_files(scene: TreeScene) -> None:
@@ -144,7 +148,12 @@ def own_files(scene: TreeScene) -> None:
     scene.run("cd fetched; echo mine >mine; echo mine >a/edited; echo mine >kept", place)
     scene.run("rm -r a swap; mkdir swap; echo >swap/file", root)
     scene.publish(root, "fetched/", "--delete")
+    scene.run("echo >blocked; echo >z", root)
+    scene.publish(root, "fetched/")
+    (blocked := place / "fetched/blocked").mkdir()
     refused = scene.attempt(get + "/", place)
+    expect("a directory in the way stops other files", (place / "fetched/z").exists(), True)
+    blocked.rmdir()
     expect("a file that differs", (refused.returncode, "“kept” exists and differs" in refused.stderr), (1, True))
     scene.run(get + "/ --force", place)
     expect("the copy after --force", contents(place / "fetched") == contents(root) | dict.fromkeys(("mine", "a/edited"), b"mine\n"), True)
@@ -179,8 +188,31 @@ def takedown(scene: TreeScene) -> None:
     expect("an earlier cut is shown with its end", "expires" in scene.node.ask("show", ids[1])["claims"][0], True)
     expect("`unpost` names where the first cut stays", "stays: down/a/backup.mp4" in scene.node.succeed("unpost", "down/a/talk.mp4"), True)
     scene.wait_for_end(ids[1:])
+    scene.publish(root, "down/")
+    scene.run("potluck post --as down/b/first a/talk.mp4; echo >a/talk.mp4", root)
+    scene.publish(root, "down/")
+    expect("  also for a folder's link", "stays: down/b/first" in scene.node.succeed("unpost", f"{scene.node.url}/down/a/"), True)
     said = scene.run("potluck account remove down 2>&1", root)
     expect("`account remove` names the paths", f"paths below {scene.node.url}/down/" in said, True)
+
+
+def single_files(scene: TreeScene) -> None:
+    """Directly below an account, a file that is sent alone becomes a publication."""
+    expect, (root, _) = scene.figures.expect, scene.fill("alone", {"talk.mp4": LARGE, "a/slides": SMALL})
+    place = scene.folder.folder("alone-copy")
+    scene.publish(root, "alone/", "--wait --replicas 2")
+    first = scene.file_id("alone/talk.mp4")
+    scene.run(f"potluck get {scene.node.url}/alone/ -o .", place)
+    for name in "talk.mp4", "new":
+        write(root / name)
+        scene.run(f"potluck post --as alone/{name} {name}", root)
+    scene.run(f"potluck get {scene.node.url}/alone/ -o .", place)
+    expect("`get` follows", contents(place) == contents(root), True)
+    scene.run(f"curl -sf '{scene.node.url}/alone/?format=sha256' | sha256sum -c", root)
+    scene.node.succeed("unpost", "alone/talk.mp4")
+    scene.wait_for_end([first])
+    scene.run(f"potluck get {scene.node.url}/alone/ -o .", place)
+    expect("  also a withdrawal", sorted(contents(place)), ["a/slides", "new"])
 
 
 def counts(scene: TreeScene) -> None:
