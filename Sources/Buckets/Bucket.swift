@@ -54,6 +54,9 @@ public final class Bucket: Sendable {
     /// Whether its server is known to say in the words of S3 that an object is missing.
     private let explainsAbsence = Atomic(false)
     private let address: (url: String, region: String)?
+    /// The latest trial of the address with the bucket in its host name, and that address if the server has taken it.
+    private let hostTrial = Mutex<(task: Task<Void, Never>, at: ContinuousClock.Instant)?>(nil)
+    private let namedURL = Mutex<String?>(nil)
 
     public init(_ settings: BucketSettings, environment all: [String: String], exchange: @escaping Exchange) {
         let environment = all.mapValues { $0.trimmingCharacters(in: .whitespacesAndNewlines) }.filter { !$1.isEmpty }
@@ -61,7 +64,7 @@ public final class Bucket: Sendable {
         address = Self.address(of: settings, environment)
     }
 
-    /// Amazon wants the bucket in the host name, where its certificate allows no dots. Other servers take it in the path.
+    /// Amazon wants the bucket in the host name, where its certificate allows no dots. Most other servers take it in the path.
     static func address(of settings: BucketSettings, _ environment: [String: String]) -> (url: String, region: String)?
     {
         let region = settings.region ?? environment["AWS_REGION"] ?? environment["AWS_DEFAULT_REGION"] ?? "us-east-1"
@@ -145,7 +148,8 @@ public final class Bucket: Sendable {
         )
         let usedSkew = skew.withLock(\.self)
         let progress = Mutex((received: 0, isDeclined: false))
-        let signed = try signed(request, with: keys, skew: usedSkew)
+        let named = namedURL.withLock(\.self)
+        let signed = try signed(request, at: named, with: keys, skew: usedSkew)
         if !request.isWrite { health.withLock { $0.beginRead(number) } }
         defer { health.withLock { $0.endRead(number) } }
         let onlyHead = Mutex<AnswerHead?>(nil)
@@ -181,12 +185,40 @@ public final class Bucket: Sendable {
                 throw BucketError(
                     "is behind a server that answers with its own 404; check that server and “endpoint”", .passing)
             }
-            throw clockError(answer.head, usedSkew: usedSkew) ?? error
+            if let error = clockError(answer.head, usedSkew: usedSkew) { throw error }
+            if named == nil, [400, 403].contains(answer.status), await takesHostName(with: keys, skew: usedSkew) {
+                throw BucketError("wants its name in the host name", .passing)
+            }
+            throw error
         }
         guard download == nil || isExpected(answer.head) else {
             throw answer.status == 206 ? BucketError("has another version of an object", .missing) : Self.notS3
         }
         return (answer.head, document)
+    }
+
+    /// Some providers refuse a bucket in the path, each in its own words. So a listing in the other form decides.
+    private func takesHostName(with keys: BucketKeys?, skew: Double) async -> Bool {
+        guard var parts = address.flatMap({ URLComponents(string: $0.url) }), parts.path == "/" + settings.bucket,
+            let host = parts.host, host.contains("."), IPAddress(host) == nil
+        else { return false }
+        (parts.host, parts.path) = (settings.bucket + "." + host, "")
+        let listing = Request(query: ["list-type": "2", "max-keys": "1", "prefix": settings.folder])
+        guard let url = parts.string, let request = try? signed(listing, at: url, with: keys, skew: skew) else {
+            return false
+        }
+        await hostTrial.withLock { trial in
+            if let trial, .now - trial.at < Self.longestPause { return trial.task }
+            let task = Task { [self] in
+                let answer = try? await exchange(
+                    request, settings.isFree ? nil : .serving, { _ in false }, { _ in false })
+                guard let answer, (try? Element(xml: answer.body))?.name == "ListBucketResult" else { return }
+                namedURL.withLock { $0 = url }
+            }
+            trial = (task, .now)
+            return task
+        }.value
+        return namedURL.withLock { $0 != nil }
     }
 
     private static func has(_ bytes: Range<Int64>, _ head: AnswerHead) -> Bool {
@@ -209,7 +241,7 @@ public final class Bucket: Sendable {
             isNews ? .passing : .refused)
     }
 
-    private func signed(_ request: Request, with keys: BucketKeys?, skew: Double) throws(BucketError)
+    private func signed(_ request: Request, at named: String?, with keys: BucketKeys?, skew: Double) throws(BucketError)
         -> HTTPClientRequest
     {
         guard let (url, region) = address else {
@@ -225,7 +257,7 @@ public final class Bucket: Sendable {
         if request.method == "PUT" {
             fields["Content-MD5"] = Data(Insecure.MD5.hash(data: request.body ?? [])).base64EncodedString()
         }
-        let target = "\(url)/\(path)" + (query.isEmpty ? "" : "?" + query)
+        let target = "\(named ?? url)/\(path)" + (query.isEmpty ? "" : "?" + query)
         keys?.sign(request.method, target, &fields, in: region, at: Date(timeIntervalSinceNow: skew))
         var signed = HTTPClientRequest(request.method, target, fields: fields.map(HeaderField.init), body: request.body)
         (signed.range, signed.answerLimit) = (request.download?.bytes, .mebibytes(20))

@@ -58,8 +58,10 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
         let region = (text("Region") ?? head.fields.value(of: "x-amz-bucket-region")).map {
             "write “region: \($0.excerpt)”"
         }
-        if status == 507 || ["quota", "storagefull", "cap exceeded"].contains(where: said.lowercased().contains) {
+        if status == 507 || ["quota", "storagefull", "storage cap"].contains(where: said.lowercased().contains) {
             self.init("is full (\(said)); make room in it")
+        } else if status == 403, said.lowercased().contains("exceeded") {
+            self.init("has reached a limit (\(said)); raise it at the provider")
         } else if code == "NoSuchBucket" {
             self.init("does not exist; create it, or correct “s3”")
         } else if [404, 412, 416].contains(status) {
@@ -71,6 +73,10 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
         } else if (301...308).contains(status) || code == "AuthorizationHeaderMalformed" {
             self.init(
                 "is in another region or at another address (\(said)); \(region ?? "check “region” and “endpoint”")")
+        } else if ![401, 403].contains(status),
+            !["key", "token", "credential", "signature"].contains(where: said.lowercased().contains)
+        {
+            self.init("refuses a request (\(said))")
         } else {
             self.init(
                 "refuses a request (\(said)); "

@@ -10,8 +10,10 @@ import XMLTree
 
 /// A node's own folder in a bucket.
 public struct BucketStore: ByteStore {
-    /// Amazon takes at most this many parts, of 5 MiB to 5 GiB.
-    private static let partLimit: Int64 = 10_000
+    /// The most parts that all providers take, and that most do.
+    private static let partLimits: (all: Int64, most: Int64) = (1000, 10_000)
+    /// To need fewer parts, none is made longer than this.
+    private static let longPart = ByteCount.mebibytes(128)
 
     static let folderPrefix = ".potluck-"
 
@@ -30,7 +32,8 @@ public struct BucketStore: ByteStore {
     /// Whole pieces. A part is in memory while it is sent.
     static func partSize(for length: ByteCount) -> Int64 {
         let unit = max(PieceGeometry.pieceSize(for: length), .mebibytes(8)).bytes
-        return (length.bytes / partLimit / unit + 1) * unit
+        func size(forParts count: Int64) -> Int64 { (length.bytes / count / unit + 1) * unit }
+        return max(size(forParts: partLimits.most), min(size(forParts: partLimits.all), max(unit, longPart.bytes)))
     }
 
     public func write(_ file: FileID, length: ByteCount, from source: (Range<Int64>) async throws -> [UInt8])
@@ -78,6 +81,27 @@ public struct BucketStore: ByteStore {
 
     public func remove(_ file: FileID) async throws { try await delete(file, [:]) }
 
+    /// Also deletes the earlier versions, if the bucket keeps any.
+    public func erase(_ file: FileID) async throws {
+        guard let head = try await delete(file, [:]), head.fields.value(of: "x-amz-delete-marker") == "true" else {
+            return
+        }
+        let key = bucket.settings.folder + folder + "\(file)"
+        var deleted: Set<String> = []
+        while true {
+            let page = try await bucket.perform(
+                Bucket.Request(query: ["versions": "", "prefix": key], traffic: traffic)
+            )
+            .document
+            // The markers come last, since a version would show again without them.
+            let versions = ["Version", "DeleteMarker"].flatMap { kind in
+                (page?.children ?? []).filter { $0.name == kind && $0["Key"]?.text == key }
+            }.compactMap { $0["VersionId"]?.text }.filter { deleted.insert($0).inserted }
+            for version in versions { try await delete(file, ["versionId": version]) }
+            guard !versions.isEmpty, page?["IsTruncated"]?.text == "true" else { return }
+        }
+    }
+
     public func abort(_ upload: String, of file: FileID) async throws { try await delete(file, ["uploadId": upload]) }
 
     /// Nil if it lacks the file.
@@ -108,10 +132,12 @@ public struct BucketStore: ByteStore {
         }
     }
 
-    private func delete(_ file: FileID, _ query: [String: String]) async throws {
-        do { try await perform("DELETE", file, query) } catch let error as BucketError
-            where ["NoSuchKey", "NoSuchUpload", "NoSuchBucket"].contains(error.code)
-        {}
+    /// Nil if it was gone already.
+    @discardableResult
+    private func delete(_ file: FileID, _ query: [String: String]) async throws -> AnswerHead? {
+        do { return try await perform("DELETE", file, query).head } catch let error as BucketError
+            where ["NoSuchKey", "NoSuchUpload", "NoSuchVersion", "NoSuchBucket"].contains(error.code)
+        { return nil }
     }
 
     @discardableResult

@@ -22,7 +22,7 @@ public final class Library: Sendable {
     public let checkedTimes: @Sendable () -> (known: WallTime, believed: WallTime, latest: WallTime)
 
     let own: NodeID
-    let appealSource = Mutex<@Sendable () -> Appeal?>({ nil })
+    let appealSource = Callback<@Sendable () -> Appeal?>({ nil })
     let store: RecordStore
     let reconciler: Reconciler
     let contents: Contents

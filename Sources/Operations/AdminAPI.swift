@@ -38,6 +38,7 @@ public enum AdminAPI {
         public static let ownSupport = "/v1/own-support"
         public static let mirrors = "/v1/mirrors"
         public static let mirrorRemovals = "/v1/mirror-removals"
+        public static let mirrorPauses = "/v1/mirror-pauses"
         public static let moves = "/v1/moves"
         public static let lists = "/v1/lists"
         public static let why = "/v1/why"

@@ -41,7 +41,7 @@ extension AdminAPI {
         Path.invites: .refused, Path.network: .refused, Path.requests: .refused, Path.ownRequest: .refused,
         Path.supporters: .refused, Path.ownSupport: .refused, Path.moves: .refused, Path.charter: .refused,
         Path.leave: .refused, Path.identity: .refused, Path.blocks: .refused, Path.mirrors: .refused,
-        Path.mirrorRemovals: .refused,
+        Path.mirrorRemovals: .refused, Path.mirrorPauses: .refused,
 
         Path.posts: .guarded, Path.privatePosts: .guarded, Path.postBatches: .guarded, Path.withdrawals: .guarded,
         Path.accounts: .guarded, Path.tokens: .guarded, Path.names: .guarded, Path.imports: .guarded,

@@ -38,6 +38,9 @@ struct ReaderMemory: Sendable {
         var missed: [Stop] = []
         /// The last doubtful one.
         var doubtful: Stop?
+        /// The last one from which it has come back for a second file.
+        var barred: Stop?
+        var file: UInt64 = 0
         var at = Instant.zero
     }
 
@@ -80,6 +83,11 @@ struct ReaderMemory: Sendable {
             request.query.avoided = avoided(by: request, returns, at: now)
         }
         if let visit, request.query.avoided.contains(visit.stop.node) {
+            if exchange(&lesson.file, with: request.fileKey) != request.fileKey,
+                lesson.missed.contains(where: { $0.node == visit.stop.node })
+            {
+                lesson.barred = visit.stop
+            }
             lesson.missed =
                 lesson.missed.filter { $0.node != visit.stop.node }.suffix(Self.missedLimit - 1) + [visit.stop]
             (lesson.doubtful, lesson.at) = (visit.isSure ? lesson.doubtful : visit.stop, now)
@@ -88,6 +96,11 @@ struct ReaderMemory: Sendable {
             if visit.isSure, !request.isAtPath { request.query.comesBackFrom = visit.stop.node }
         }
         request.query.missed = lesson.missed.map(\.node)
+        // A mirror reports no arrivals, so only this shows that it refuses the reader.
+        if let index = request.query.mirrors.firstIndex(where: { $0.id.short == lesson.barred?.node }) {
+            let mirror = request.query.mirrors[index]
+            request.query.mirrors[index] = RoutingMirror(mirror.id, isChecked: mirror.isChecked, isReserve: true)
+        }
         // A script that plays a film asks only for parts, and takes each from any node. Media elements and pdf.js begin otherwise.
         if request.file.isMedia, !request.query.isPlayer, visit?.hasBegun != true {
             guard !request.query.losesConnection, let last = connections[request.reader],
@@ -103,7 +116,7 @@ struct ReaderMemory: Sendable {
         guard let known = lessons[reader], now - known.at < Self.lifetime.lesson else { return Lesson() }
         return Lesson(
             missed: known.missed.compactMap { $0.unexplained(returns) }, doubtful: known.doubtful?.unexplained(returns),
-            at: known.at)
+            barred: known.barred?.unexplained(returns), file: known.file, at: known.at)
     }
 
     /// Notes the holder that was chosen for a download.

@@ -73,6 +73,11 @@ struct BucketRuleTests {
                 && size.isMultiple(of: PieceGeometry.pieceSize(for: length).bytes))
     }
 
+    @Test(arguments: [ByteCount.megabytes(8450), .gigabytes(17), .gigabytes(130)])
+    func `a file of up to 130 GB has at most 1,000 parts`(length: ByteCount) {
+        #expect(BucketStore.partSize(for: length) * 1000 >= length.bytes)
+    }
+
     @Test(arguments: [
         (200, "InternalError", BucketError.Kind.passing), (503, "SlowDown", .passing),
         (400, "RequestTimeout", .passing), (200, "InvalidPart", .refused), (404, "NoSuchBucket", .refused),

@@ -12,6 +12,7 @@ import Testing
         var version: UInt64? = 1
         var date: UInt64 = 0
         var (isUp, isParked, cheatsBrowsers) = (true, false, false)
+        var isWalled = false
         var requests: [MirrorRequest] = []
 
         func count(_ kinds: MirrorRequest.Kind...) -> Int { requests.count { kinds.contains($0.kind) } }
@@ -22,8 +23,10 @@ import Testing
             guard let version, !isParked, request.copy != .root else { return .fault(isParked ? .page : .missing) }
             let mark = version + 1000 * date
             let isRight = version == request.copy.file.bytes.words.0 && !(cheatsBrowsers && request.kind == .wholeAudit)
+            var found = MirrorVersion(mark: mark)
+            found.isWalled = isWalled && request.kind == .probe
             return isRight || request.kind == .probe
-                ? .found(MirrorVersion(mark: mark), speed: .unknown) : .fault(.different(mark: mark))
+                ? .found(found, speed: .unknown) : .fault(.different(mark: mark))
         }
     }
 
@@ -31,6 +34,7 @@ import Testing
     private var servers: [Server] = []
     private var now = Instant.zero
     private var version: UInt64 = 1
+    private var (place, isBrowser) = (Place?.none, false)
     private var remaining = ByteCount.gigabytes(1)
 
     private var trouble: MirrorFault? { mirrors.all[0].holder.mirror?.copies.trouble(at: now)?.fault }
@@ -66,7 +70,7 @@ import Testing
             permittedServers: .network, holders: [], own: .complete, sha256: nil)
         var read = Mirrors.Read(of: file, at: path)
         (read.share, read.remaining, read.since, read.reader) = (.gigabytes(1), remaining, Int64(version), reader)
-        read.isSecure = true
+        (read.isSecure, read.place, read.isBrowser) = (true, place, isBrowser)
         return (0..<count).count { _ in
             for turn in servers.indices {
                 read.size = turn == 0 ? size : .zero
@@ -134,6 +138,7 @@ import Testing
         add()
         for _ in 0..<100 {
             servers[0].date += 1
+            now = now + .seconds(1)
             read()
         }
         #expect(servers[0].count(.check, .wholeCheck) == 5 && trouble != nil)
@@ -162,6 +167,41 @@ import Testing
         #expect(servers.map { $0.count(.check) } == [0, 1])
     }
 
+    @Test(arguments: 0..<3) mutating func `are checked near the reader first`(home: Int) {
+        let places = ["DE", "US", "JP"].map { CountryPlaces.place(of: $0) }
+        add(count: 3)
+        for index in servers.indices { mirrors.all[index].holder.mirror?.place = places[index] }
+        place = places[home]
+        read()
+        #expect(servers.indices.filter { servers[$0].count(.check) > 0 } == [home])
+    }
+
+    @Test mutating func `get at most two probes a second for a crowd`() {
+        add()
+        #expect(read(500) == 500)
+        #expect(Double(servers[0].count(.probe)) <= 10 + 2 * (now - .zero).inSeconds)
+    }
+
+    @Test mutating func `with a wall get programs, but no browsers`() {
+        add()
+        servers[0].isWalled = true
+        #expect(read(3) == 3)
+        isBrowser = true
+        #expect(read(4) == 0)
+        #expect(mirrors.all[0].holder.mirror?.missed == [.browser: 4])
+    }
+
+    @Test mutating func `are behind while they lack what is newer than all that they have`() {
+        add()
+        read()
+        (version, servers[0].version) = (2, nil)
+        read(3, of: "project/new.zip")
+        servers[0].version = 2
+        #expect(mirrors.all[0].holder.mirror?.copies.lag(at: now)?.paths == ["new.zip"])
+        run(seconds: 60)
+        #expect(mirrors.all[0].holder.mirror?.copies.lag(at: now) == nil)
+    }
+
     @Test mutating func `in reserve are not checked while the share is ample`() {
         add(isReserve: true)
         #expect(read(5) == 0)
@@ -184,6 +224,8 @@ import Testing
             case 4: run(seconds: 30)
             default: read()
             }
+            // A probe counts for a second.
+            now = now + .seconds(1)
         }
         var sound = Server()
         sound.version = version

@@ -83,6 +83,7 @@ struct AdminRoutes: Sendable {
         get(AdminAPI.Path.mirrors) { try node.mirrors.views() }
         accept(AdminAPI.Path.mirrors) { try await node.mirrors.add($0) }
         accept(AdminAPI.Path.mirrorRemovals) { try await node.mirrors.remove($0) }
+        accept(AdminAPI.Path.mirrorPauses) { try await node.mirrors.perform($0) }
         accept(AdminAPI.Path.moves) { try await node.move($0) }
         get(AdminAPI.Path.lists) { await node.reading().lists() }
         accept(AdminAPI.Path.lists) { (request: ListRequest) in try await node.change(request) }

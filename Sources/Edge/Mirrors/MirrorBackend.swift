@@ -11,6 +11,8 @@ public protocol MirrorBackend: Sendable {
     func links(for wish: MirrorWish) async -> [MirrorLink]?
     /// Finds out whether the mirror still has the file, and counts the reader if so.
     func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool
+    /// Nil unless a mirror itself asks, for a file that it has not yet had from this node. The result takes the bytes that were sent.
+    func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)?
 }
 
 /// A request that a mirror could serve.
@@ -24,7 +26,10 @@ public struct MirrorWish: Sendable {
     public var size = ByteCount.zero
     public var remaining = ByteCount.zero
     public var reader: UInt64?
-    public var (isForList, isSecure, hasReferrer) = (false, false, false)
+    public var (isForList, isSecure, hasReferrer, isBrowser) = (false, false, false, false)
+    public var client: IPAddress?
+    /// See `MirrorSettings.key`.
+    public var key: String?
 
     public init(for file: RoutingFile) { self.file = file }
 }

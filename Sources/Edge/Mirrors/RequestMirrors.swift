@@ -45,11 +45,12 @@ extension MirrorWish {
         guard resource.signer == nil, resource.refusal == nil, !gate.reader.isCrawler else { return nil }
         self.init(for: resource.file)
         name = String(decoding: resource.link.name, as: UTF8.self)
-        let kind = resource.path?.format.map(FileResourceKind.format) ?? resource.kind
+        let kind =
+            head.asksForHolders ? .mirrorList : resource.path?.format.map(FileResourceKind.format) ?? resource.kind
         switch kind {
         case .manifest, .webSeed, .format(.sha256): return nil
         case .mirrorList, .format:
-            guard resource.path == nil || resource.path?.format != nil else { return nil }
+            guard resource.path == nil || resource.path?.format != nil || head.asksForHolders else { return nil }
             (isForList, size) = (true, resource.file.length)
         case .bytes:
             let request = FileRequest(head, for: resource, from: gate.reader.client, isResolved: true)
@@ -72,6 +73,8 @@ extension MirrorWish {
         self.isSecure = isSecure && !isForList
         // Browsers obey the redirect's `Referrer-Policy`.
         hasReferrer = head.has("referer") && !head.has("accept-language")
+        (client, key) = (gate.reader.client, head.value(of: "potluck-mirror"))
+        isBrowser = head.value(of: "user-agent")?.hasPrefix("Mozilla") == true
         if gate.isLimited { reader = gate.reader.address }
     }
 
@@ -103,6 +106,9 @@ extension MirrorWish {
 }
 
 extension HTTPRequestHead {
+    /// Whether the reader wants a page from which to pick a holder.
+    public var asksForHolders: Bool { queryValue("mirrorlist") != nil && !isSignedByNode }
+
     /// Whether the reader resumes a download that it has begun from this version at a mirror.
     fileprivate func continues(_ version: MirrorVersion) -> Bool {
         guard version.hasRanges,

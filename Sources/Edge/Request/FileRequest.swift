@@ -17,6 +17,8 @@ struct FileRequest {
     var ranges: [Range<Int64>]?
     /// What is sent in place of the whole file.
     var compressed: CompressedFile?
+    /// Set for a mirror's own download; see `MirrorBackend.beginCopy`.
+    var endCopy: (@Sendable (Int64) -> Void)?
 
     /// Asks for the whole file.
     init(for resource: Resource, from client: IPAddress, isResolved: Bool = true) {
@@ -75,7 +77,8 @@ struct FileRequest {
 
     var bytesToReserve: Int64 { ResponseBudget.bytesToReserve(of: bytes, isOpenEnded: isOpenEnded) }
 
-    var traffic: TrafficClass { signer == nil ? .serving : .replication }
+    var isCopy: Bool { signer != nil || endCopy != nil }
+    var traffic: TrafficClass { isCopy ? .replication : .serving }
 }
 
 /// The resource that a URL asks for. It depends on the `<name>` that follows the FileID.

@@ -235,6 +235,10 @@ extension Connection {
 
     private func answer(_ resource: Resource, asksForPage: Bool, isResolved: Bool) {
         if let reason = resource.refusal { return refuse(HTTPError(reason)) }
+        if head.asksForHolders, mayGetPage, let website = services.website {
+            return pass(
+                to: website, segments: ["-", "holders"], file: resource.file, holders: documents(of: resource).choices)
+        }
         if case .path(let path) = resource.link.origin {
             guard let format = path.format else { return answerBytes(of: resource, isResolved: isResolved) }
             return answer(format, of: resource)

@@ -17,6 +17,7 @@ extension Connection {
         var gate = gate
         let verdict = gate.verdict(on: &reader, reserving: head.method == .get ? request.bytesToReserve : nil)
         current.reader = gate.reader
+        if obstacle == nil, sendToMirror(request, insteadOf: verdict) { return }
         report(reader, request)
         switch verdict {
         case .serve where reader.binding == .stableName: passToWebsite()

@@ -21,6 +21,22 @@ extension Connection {
         }
     }
 
+    /// A mirror's first download of a file is a copy, since the mirror may carry all later readers. Returns false for others.
+    func sendToMirror(_ request: FileRequest, insteadOf verdict: Verdict) -> Bool {
+        switch verdict {
+        case .serve, .refuse(.firstCopy), .refuse(.holders), .refuse(.share), .refuse(.part): break
+        default: return false
+        }
+        guard head.method == .get, request.ranges == nil, request.file.own == .complete, let mirrors = current.mirrors,
+            mirrors.exist, let end = services.mirrors?.beginCopy(for: mirrors.wish)
+        else { return false }
+        var copy = request
+        copy.endCopy = end
+        guard (try? send(copy)) == nil else { return true }
+        end(0)
+        return false
+    }
+
     private func send(_ request: FileRequest, as compressed: CompressedFile?) {
         var coded = request
         coded.compressed = compressed
@@ -61,11 +77,11 @@ extension Connection {
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
         let firstCopy = FirstCopy(
             request, head, hasMirror: current.mirrors?.links.isEmpty == false, waited: current.waitedForCopy, shared)
-        let withheld = services.routing.withheld(from: request.file, isCopy: request.signer != nil)
+        let withheld = services.routing.withheld(from: request.file, isCopy: request.isCopy)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening,
-            withheld: firstCopy?.withheld(beside: withheld) ?? withheld,
+            withheld: request.isCopy ? withheld : firstCopy?.withheld(beside: withheld) ?? withheld,
             isInPieces: remote?.mayChange == false,
             allowance: services.allowance)
         guard var budget else {
@@ -135,10 +151,13 @@ extension Connection {
     /// See `DownloadObserver.begin`.
     private func beginCounting(_ request: FileRequest) throws(Obstacle) -> (Int64, BitRate?) -> Void {
         guard let downloads = services.downloads, !request.isSample else { return { _, _ in } }
-        guard request.signer == nil else {
+        guard !request.isCopy else {
             let size = ByteCount(request.bytes.count)
             guard let count = downloads.beginCopy(of: request.file.id, size: size) else { throw .account }
-            return { sent, _ in count(sent) }
+            return { [end = request.endCopy] sent, _ in
+                count(sent)
+                end?(sent)
+            }
         }
         if let length = request.compressed?.length.bytes {
             // Statistics and the demand for copies go by the part of the file that a reader has got.
@@ -209,6 +228,7 @@ extension Connection {
             throw .memory
         case .prefixFull: throw .requestsOfPrefix
         }
+        guard !request.isCopy else { return ClientReservation(prefix: prefix) }
         do {
             let ticket = try gate.reserve(request.bytesToReserve, of: request.file, unlimited: noteUnnamedClient)
             return ClientReservation(prefix: prefix, ticket: ticket)

@@ -122,6 +122,15 @@ struct FileDocuments: Sendable {
                 of: file, at: link, decision, own: services.own, mirrors: mirrors, query: isDirect ? directQuery : ""))
     }
 
+    var choices: [WebRequest.Holder] {
+        services.routing.explain(query, at: services.now()).candidates.map(\.node).map { node in
+            WebRequest.Holder(
+                id: node.id,
+                link: url(at: node, name: link.name.isEmpty ? file.name : String(decoding: link.name, as: UTF8.self)),
+                kilometres: query.client.flatMap { node.place?.distance(to: $0) })
+        }
+    }
+
     /// The permitted holders of the whole file that answer: those that can afford a piece, the best for this reader
     /// first; and a few of all, with the publisher and this node.
     func holders(isSecure: Bool) -> (paying: [RoutingNode], all: [NodeID]) {

@@ -28,12 +28,14 @@ extension Connection {
 
     /// Lets the website answer the current request.
     /// - Parameter file: the file whose page is requested.
-    func pass(to website: any WebsiteBackend, segments: [String], file: RoutingFile? = nil) {
+    func pass(
+        to website: any WebsiteBackend, segments: [String], file: RoutingFile? = nil, holders: [WebRequest.Holder] = []
+    ) {
         noteProxy()
         let exchange = WebExchange(on: self)
         let request = WebRequest(
             head: head, segments: segments, file: file, protection: protection, household: client.household,
-            prefix: client.sitePrefix, body: exchange.body, announceUpload: exchange.announcer)
+            prefix: client.sitePrefix, body: exchange.body, announceUpload: exchange.announcer, holders: holders)
         let isInDoubt =
             request.protection == .loopback
             && (segments.first ?? "-" == "-" || head.has("cookie") || head.has("authorization"))

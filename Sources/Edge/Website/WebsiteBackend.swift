@@ -67,6 +67,15 @@ public struct WebRequest: Sendable {
     public var body: WebRequestBody
     /// Tells the client the path at which it can resume its upload, before the body has arrived.
     public var announceUpload: @Sendable (String) -> Void
+    /// For the page from which the reader picks one, the best first.
+    public var holders: [Holder] = []
+
+    public struct Holder: Sendable {
+        public let id: NodeID
+        /// The file's link there.
+        public let link: String
+        public let kilometres: Double?
+    }
 }
 
 /// The body of a request. The connection is read only as fast as the bytes are taken.

@@ -3,9 +3,9 @@ public import Primitives
 import Synchronization
 
 extension Library {
-    public var appeal: Appeal? { appealSource.withLock { $0 }() }
+    public var appeal: Appeal? { appealSource.value() }
 
-    public func readAppeal(from source: @escaping @Sendable () -> Appeal?) { appealSource.withLock { $0 = source } }
+    public func readAppeal(from source: @escaping @Sendable () -> Appeal?) { appealSource.value = source }
 
     /// Whether a supporter may hold a file whose posting is public.
     /// - Parameter account: the one that it supports; nil for the whole node.

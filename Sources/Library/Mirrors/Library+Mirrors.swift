@@ -22,7 +22,7 @@ extension Library {
 
     /// The hosts that a folder's page thanks. Those with an amount or in reserve may cost the owner money, and are not advertised.
     public func mirrorHosts(of folder: String) -> [String] {
-        let open = mirrors.filter { $0.amount == nil && $0.isReserve != true }
+        let open = mirrors.filter { $0.amount == nil && $0.isReserve != true && $0.isPaused != true }
         return Set(open.filter { $0.covers(folder) || $0.folder.hasPrefix(folder) }.map(\.host)).sorted()
     }
 
@@ -56,6 +56,21 @@ extension Library {
         return try await database.perform { try $0.claims(on: file) }.compactMap { claim -> String? in
             claim.isLive(at: now) && !claim.isUnreleased && claim.terms.list == nil ? claim.pathAtMirrors : nil
         }.filter(isMirrored).sorted()
+    }
+
+    /// Whether a path still leads to this file.
+    public func isCurrent(_ file: FileID, at path: String) async throws -> Bool {
+        guard try await mirroredPaths(of: file).contains(path) else { return false }
+        guard let name = try? StableName(checking: path), sources.settings[name.account] == nil else { return true }
+        return try await current(at: name)?.file ?? file == file
+    }
+
+    /// The command with which a mirror's operator copies its folder.
+    public func copyingCommand(for mirror: MirrorSettings) async throws -> String {
+        let link = try await node.current().siteURL(of: mirror.owner) + "/" + TreePath.encoded(mirror.folder) + "/"
+        return
+            "rclone sync --max-delete 20 --exclude /feed.xml --header '\(MirrorSettings.keyField): \(mirror.key ?? "")' "
+            + "--http-url \(link.shellQuoted) :http: FOLDER"
     }
 
     /// The mirrors of a member's account or source, if the member is away. While it answers, it alone decides on them.

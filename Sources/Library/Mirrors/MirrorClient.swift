@@ -26,10 +26,13 @@ public struct MirrorClient: Sendable {
 
     /// Archives end with a checksum, so their last bytes tell versions apart that have one date.
     private static let tailLength = 128
-    private static let timeout = Duration.seconds(4)
+    private static let timeout = OutsideHolder.longestProbe
 
     private let mirror: MirrorSettings
     private let web: WebClient
+    private let browser: WebClient
+
+    private struct TooManyRequests: Error {}
 
     /// - Parameter fields: replace those by which a server knows this node's requests.
     public init(
@@ -39,31 +42,60 @@ public struct MirrorClient: Sendable {
         var source = Source()
         (source.url, source.follow) = (mirror.url, mirror.follow)
         self.mirror = mirror
-        web = WebClient(source: source, clock: .real(wallTime: now)) {
-            request, accepting, sink throws(HTTPClientError) in
-            var request = request
-            // A site that hands its readers to this node must do the same with these requests.
-            request.fields =
-                fields ?? request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
-            request.slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
-            return try await download(request, accepting, sink)
+        func client(sending fields: [HeaderField]?) -> WebClient {
+            WebClient(source: source, clock: .real(wallTime: now)) { request, accepting, sink throws(HTTPClientError) in
+                var request = request
+                // A site that hands its readers to this node must do the same with these requests.
+                request.fields = fields ?? request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
+                request.slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
+                return try await download(request, accepting, sink)
+            }
+        }
+        let asBrowser = PeerClient.browserFields.map {
+            $0.name == "User-Agent" ? HeaderField(name: $0.name, value: $0.value + " Potluck") : $0
+        }
+        (web, browser) = (client(sending: fields), client(sending: fields ?? asBrowser))
+    }
+
+    /// Asks as a browser does. If that meets a page or a refusal, other programs may still get the file.
+    public func probe(_ copy: MirrorCopy, after seen: MirrorVersion? = nil) async -> MirrorAnswer {
+        await judging {
+            guard copy != .root else {
+                _ = try await web.send("HEAD", mirror.url, within: Self.timeout)
+                return .fault(.missing)
+            }
+            // A wall often redirects to its puzzle.
+            let first: (answer: MirrorAnswer, status: Int)?
+            do { first = try await probe(copy, after: seen, by: browser) } catch let failure as OriginFailure
+                where failure.cause == .redirect
+            { first = nil }
+            if let first,
+                [206, 404, 410, 416].contains(first.status) || first.status == 200 && first.answer != .fault(.page)
+            {
+                return first.answer
+            }
+            let second = try await probe(copy, after: seen, by: web).answer
+            guard case .found(var version, _) = second else { return second }
+            version.isWalled = true
+            return .found(version)
         }
     }
 
     /// Uses `GET` where it can, since signed URLs and many servers answer `HEAD` differently.
-    public func probe(_ copy: MirrorCopy, after seen: MirrorVersion? = nil) async -> MirrorAnswer {
-        await judging {
-            if seen?.hasRanges == false || copy == .root {
-                let answer = try await web.send("HEAD", mirror.url(of: copy.path), within: Self.timeout)
-                if copy == .root { return .fault(.missing) }
-                if fault(in: answer, for: copy) == nil, answer["accept-ranges"] != "bytes" {
-                    return .found(answer.version(tail: nil))
-                }
+    private func probe(_ copy: MirrorCopy, after seen: MirrorVersion?, by web: WebClient) async throws -> (
+        answer: MirrorAnswer, status: Int
+    ) {
+        if seen?.hasRanges == false {
+            let answer = try await web.send("HEAD", mirror.url(of: copy.path), within: Self.timeout)
+            if fault(in: answer, for: copy) == nil, answer["accept-ranges"] != "bytes" {
+                return (.found(answer.version(tail: nil)), answer.status)
             }
-            let range = max(0, copy.length.bytes - Int64(Self.tailLength))..<copy.length.bytes
-            let (answer, bytes) = try await read(range, of: copy)
-            return fault(in: answer, for: copy).map(MirrorAnswer.fault) ?? .found(answer.version(tail: bytes))
         }
+        let range = max(0, copy.length.bytes - Int64(Self.tailLength))..<copy.length.bytes
+        let (answer, bytes) = try await read(range, of: copy, by: web)
+        return (
+            fault(in: answer, for: copy).map(MirrorAnswer.fault) ?? .found(answer.version(tail: bytes)), answer.status
+        )
     }
 
     /// Downloads the whole file.
@@ -84,6 +116,7 @@ public struct MirrorClient: Sendable {
                     return received.count <= copy.length.bytes
                 }
             }
+            guard answer.status != 429 else { return .limited }
             if let fault = fault(in: answer, for: copy) { return .fault(fault) }
             return try received.withLock { received in
                 if let failure = answer.failure, received.count <= copy.length.bytes { throw failure }
@@ -101,7 +134,7 @@ public struct MirrorClient: Sendable {
         await judging {
             for proof in proofs {
                 let (answer, bytes) = try await read(
-                    PieceGeometry(length: copy.length).bytes(ofBlock: proof.block), of: copy)
+                    PieceGeometry(length: copy.length).bytes(ofBlock: proof.block), of: copy, by: web)
                 if let fault = fault(in: answer, for: copy) { return .fault(fault) }
                 guard let bytes else { return .inconclusive }
                 guard proof.matches(bytes) else { return .fault(.different(mark: version.mark)) }
@@ -135,7 +168,9 @@ public struct MirrorClient: Sendable {
     // MARK: -
 
     /// The bytes are nil unless the server has sent just this range.
-    private func read(_ range: Range<Int64>, of copy: MirrorCopy) async throws -> (WebClient.Answer, [UInt8]?) {
+    private func read(_ range: Range<Int64>, of copy: MirrorCopy, by web: WebClient) async throws -> (
+        WebClient.Answer, [UInt8]?
+    ) {
         let received = Mutex<[UInt8]>([])
         let expected = "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(copy.length.bytes)"
         let isRange = { @Sendable (answer: WebClient.Answer) in
@@ -149,6 +184,7 @@ public struct MirrorClient: Sendable {
                 return received.count <= range.count
             }
         }
+        guard answer.status != 429 else { throw TooManyRequests() }
         guard isRange(answer) else { return (answer, nil) }
         let bytes = received.withLock(\.self)
         if let failure = answer.failure, bytes.count < range.count { throw failure }
@@ -177,6 +213,7 @@ public struct MirrorClient: Sendable {
 
     private func judging(_ body: () async throws -> MirrorAnswer) async -> MirrorAnswer {
         do { return try await body() } catch {
+            guard !(error is TooManyRequests) else { return .limited }
             let failure = OriginFailure(error)
             if Task.isCancelled { return .inconclusive }
             if failure.cause == .allowance { return .fault(.unaffordable) }
@@ -199,6 +236,11 @@ extension WebClient.Answer {
         version.isShared = self["access-control-allow-origin"] == "*" && !wasRedirected
         version.tag = self["etag"].flatMap { $0.utf8.count <= 80 ? $0 : nil }
         version.modified = self["last-modified"].flatMap(HTTPDate.second)
+        if let type = self["content-type"], type.lowercased().hasPrefix("text/"), !type.lowercased().contains("utf-16"),
+            tail?.contains(where: { $0 < 7 }) == true
+        {
+            version.wrongType = String(type.prefix { $0 != ";" }).excerpt
+        }
         return version
     }
 }

@@ -62,8 +62,8 @@ public struct OwnNames: Sendable {
             for (_, item) in items where !item.link.namesOwner { plainLinks[item.link.file] = channel.account }
         }
         try add(plainLinks.map { (NameKey.file.of("\($0)"), Array($1.utf8)) })
-        // Other nodes could not count their readers towards an amount.
-        let shared = Dictionary(grouping: mirrors.filter { $0.amount == nil && since[$0.owner] != nil }, by: \.owner)
+        let shared = Dictionary(
+            grouping: mirrors.compactMap(\.forMembers).filter { since[$0.owner] != nil }, by: \.owner)
         try add(shared.map { (NameKey.mirrors.of($0), Array(try encoder.encode($1))) })
         try add(
             records.index.byName.filter { since[$0.key.account] != nil && sources[$0.key.account] == nil }.map {

@@ -19,7 +19,7 @@ extension Library: PathBackend {
         let format = FileFormat(endingOf: request.segments[request.segments.count - 1])
         var absence: HTTPError?
         do {
-            if let file = try await find(request, mustBePosted: false) { return file }
+            if let file = try await find(request, mustBePosted: request.head.asksForHolders) { return file }
         } catch {
             absence = HTTPError(describing: error)
         }

@@ -6,6 +6,7 @@ public protocol MirrorOperations: Sendable {
     /// Tries a mirror, and adds it, or replaces the one with the same URL.
     func add(_ mirror: MirrorSettings) async throws -> MirrorView
     func remove(_ removal: MirrorRemoval) async throws -> MirrorView
+    func perform(_ pause: MirrorPause) async throws -> MirrorView
     func copies(of file: FileID) async -> [OutsideCopyView]
 }
 

@@ -17,6 +17,20 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
     /// True if it was added on the website, whose addresses lead into no private network.
     public var isFromWebsite: Bool?
 
+    /// A country or coordinates, if its address does not show where it answers.
+    public var location: String?
+    /// The countries whose readers it gets, or else those whose readers it does not.
+    public var only: [String]?
+    public var except: [String]?
+    public var isPaused: Bool?
+    /// True if it is on the public page of mirrors, which has these two as well.
+    public var isListed: Bool?
+    public var sponsor: String?
+    public var sponsorLink: String?
+    /// Made by the node. With it in `keyField`, a download is known as the mirror's own.
+    public var key: String?
+
+    public static let keyField = "Potluck-Mirror"
     /// The most mirrors of a node.
     public static let limit = 32
     private static let hostLimit = 16
@@ -27,6 +41,15 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
     public var name: String { String(url.split(separator: "/").dropFirst().first ?? "") }
     public var host: String { URL(string: url)?.host() ?? "" }
     public var owner: String { String(folder.prefix { $0 != "/" }) }
+
+    public var place: Place? { location.flatMap { CountryPlaces.place(of: $0.uppercased()) ?? Place($0) } }
+
+    /// Nil if other nodes must not use it. They could not count towards an amount, and may know nothing of countries.
+    public var forMembers: MirrorSettings? {
+        var shared = self
+        shared.key = nil
+        return amount == nil && isPaused != true && only == nil && except == nil ? shared : nil
+    }
 
     public func covers(_ path: String) -> Bool { path.utf8.starts(with: folder.utf8) }
 
@@ -58,7 +81,30 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
             throw AdminError(.unusable, "A mirror's amount has to be between 1MB and 1000TB; write for example 50GB.")
         }
         (mirror.follow, mirror.isReserve) = (hosts.isEmpty ? nil : hosts, isReserve == true ? true : nil)
+        guard location == nil || place != nil else {
+            throw AdminError(
+                .unusable, "“\(location?.excerpt ?? "")” is not a place; write a country such as DE, or 52.52,13.40.")
+        }
+        (mirror.only, mirror.except) = (try Self.countries(in: only), try Self.countries(in: except))
+        guard mirror.only == nil || mirror.except == nil else {
+            throw AdminError(.unusable, "Name either the only countries for a mirror, or those that it is kept from.")
+        }
+        guard sponsor.map({ $0.isPrintable && (1...100).contains($0.count) }) ?? (sponsorLink == nil),
+            sponsorLink.map({ $0.wholeMatch(of: #/https?://\S{1,500}/#) != nil }) ?? true
+        else {
+            throw AdminError(
+                .unusable, "A sponsor needs a name of up to 100 characters, and its link has to begin with https://.")
+        }
+        mirror.isListed = isListed == true || sponsor != nil ? true : nil
         return mirror
+    }
+
+    private static func countries(in given: [String]?) throws(AdminError) -> [String]? {
+        let codes = (given ?? []).flatMap { $0.uppercased().split { $0 == "," || $0.isWhitespace } }.map(String.init)
+        if let code = codes.first(where: { CountryPlaces.place(of: $0) == nil }) {
+            throw AdminError(.unusable, "“\(code.excerpt)” is not a country; write its two letters, such as DE or GB.")
+        }
+        return codes.isEmpty ? nil : Set(codes).sorted()
     }
 
     public static func checked(url given: String) throws(AdminError) -> String {
@@ -104,14 +150,31 @@ public struct MirrorRemoval: Codable, Equatable, Sendable {
     public init(_ mirror: String) { self.mirror = mirror }
 }
 
+/// The body of `POST /v1/mirror-pauses`.
+public struct MirrorPause: Codable, Equatable, Sendable {
+    /// Its URL, or its host.
+    public var mirror: String
+    public var isPaused: Bool
+
+    public init(_ mirror: String, isPaused: Bool) { (self.mirror, self.isPaused) = (mirror, isPaused) }
+}
+
 /// `GET /v1/mirrors` lists all mirrors.
 public struct MirrorView: Codable, Equatable, Sendable {
     public enum State: String, Codable, Sendable {
         case serving, silent, exhausted
-        /// It has other bytes for some files.
+        /// It has other bytes for some files, or has been behind for many readers.
         case stale
         /// It lacks the files, refuses them, or cannot be checked.
         case failing
+    }
+
+    /// The downloads that it could not take for one reason, since the node has started.
+    public struct Miss: Codable, Equatable, Sendable {
+        public let count: Int
+        public let reason: String
+
+        public init(_ count: Int, since reason: String) { (self.count, self.reason) = (count, reason) }
     }
 
     /// Stands for it where holders are listed.
@@ -123,6 +186,9 @@ public struct MirrorView: Codable, Equatable, Sendable {
     public var files = 0
     /// What readers were sent there for in this period, with this node's checks.
     public var sent = ByteCount.zero
+    /// The date of the first file that it lacks, among those that are newer than all that it has.
+    public var behindSince: WallTime?
+    public var missed: [Miss]?
     /// What is wrong, and what to do.
     public var problem: String?
     /// For a mirror that has just been added: what it has, and what will not work.
@@ -132,16 +198,27 @@ public struct MirrorView: Codable, Equatable, Sendable {
 
     public var node: NodeReference { NodeReference(id: id, name: mirror.name) }
 
+    public var condition: String {
+        guard mirror.isPaused != true else { return "paused" }
+        if let behindSince, [.serving, .stale].contains(state) {
+            return "behind since \(HumanReadable.time(behindSince))"
+        }
+        return switch state {
+        case .serving: mirror.isReserve == true ? "in reserve" : problem == nil ? "serving" : "serving in part"
+        case .silent: "does not answer"
+        case .exhausted: "has used up its amount"
+        case .stale, .failing: state.rawValue
+        }
+    }
+
     public var summary: String {
-        let condition =
-            switch state {
-            case .serving: mirror.isReserve == true ? "in reserve" : "serving"
-            case .silent: "does not answer"
-            case .exhausted: "has used up its amount"
-            case .stale, .failing: state.rawValue
-            }
+        let misses = (missed ?? []).map {
+            "; could not take \(HumanReadable.count($0.count, "download", "downloads")), since \($0.reason)"
+        }
         return "\(condition); \(HumanReadable.count(files, "file", "files")) checked; asked for \(sent)"
             + (mirror.amount.map { " of \($0)" } ?? "") + " in this period"
+            + (mirror.only.map { "; only for \($0.joined(separator: ", "))" } ?? "")
+            + (mirror.except.map { "; not for \($0.joined(separator: ", "))" } ?? "") + misses.joined()
     }
 }
 
@@ -173,7 +250,7 @@ public struct OutsideCopyView: Codable, Equatable, Sendable {
             return "has only \(remaining) left to send"
         }
         return switch state {
-        case .complete: "is slow to answer"
+        case .complete: "does not suit this reader now; `\(program) mirror list` says why"
         case .filling: "does not have all of it yet"
         case .unchecked, .checking: "has not been checked for this file yet; downloads cause that"
         case .missing: "does not have it"

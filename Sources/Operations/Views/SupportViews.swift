@@ -18,7 +18,7 @@ public struct SupportView: Codable, Equatable, Sendable {
         let summary =
             "\(serving) of \(supporters.count) serving, \(sent) sent in this period; `\(program) supporters\(option)` lists them"
         let mirrored = mirrors.map { all in
-            "\(all.count { $0.state == .serving }) of \(all.count) in order, asked for \(all.reduce(ByteCount.zero) { $0 + $1.sent }) in this "
+            "\(all.count { $0.state == .serving && $0.problem == nil && $0.mirror.isPaused != true }) of \(all.count) in order, asked for \(all.reduce(ByteCount.zero) { $0 + $1.sent }) in this "
                 + "period; `\(program) mirror list\(option)` lists them"
         }
         let own: [(String, String)] =

@@ -26,6 +26,9 @@ public struct MirrorCopies: Sendable {
         var probePause = Backoff(from: .seconds(2))
         var checks = TokenBucket()
         var checkedAt = Instant.zero
+        var isCurrent = true
+        /// The downloads that have gone elsewhere since it was last there.
+        var missed = 0
 
         var isRight: Bool { fault == nil && seen.map { marks.contains($0.mark) } == true }
     }
@@ -67,6 +70,27 @@ public struct MirrorCopies: Sendable {
         return (fault, faulty.filter { $0.fault.withoutMark == fault.withoutMark }.map(\.copy.path))
     }
 
+    /// Set if it lacks files that are newer than all that it has: the second from which it does, and their paths and readers.
+    public func lag(at now: Instant) -> (since: Int64, paths: [String], missed: Int)? {
+        let lacking = lagging(at: now)
+        return lacking.compactMap { entries[$0]?.since }.min().map {
+            ($0, lacking.map(\.path), lacking.reduce(0) { $0 + (entries[$1]?.missed ?? 0) })
+        }
+    }
+
+    /// Of the files that browsers are kept from, the one that was read last.
+    public var unfitForBrowsers: (path: String, version: MirrorVersion)? {
+        ordered { $0.isRight && $0.seen?.suitsBrowsers == false }.first.flatMap { copy, entry in
+            entry.seen.map { (copy.path, $0) }
+        }
+    }
+
+    func needsAnotherLook(at now: Instant) -> Bool { trouble(at: now) != nil || !lagging(at: now).isEmpty }
+
+    mutating func note(_ copy: MirrorCopy, isCurrent: Bool) { entries[copy]?.isCurrent = isCurrent }
+
+    mutating func noteMiss(of copy: MirrorCopy) { entries[copy]?.missed += 1 }
+
     /// When a reader last caused a check.
     func wishTime(of copy: MirrorCopy) -> Instant? { entries[copy]?.wantedAt }
 
@@ -106,8 +130,11 @@ public struct MirrorCopies: Sendable {
     /// - Parameter isSilent: if so, one request is enough.
     mutating func lookAround(isSilent: Bool, at now: Instant) {
         probe(checked.first?.copy ?? .root, isWanted: false)
-        guard !isSilent, let fault = trouble(at: now)?.fault.withoutMark else { return }
-        let due = faulty(at: now).filter { $0.fault.withoutMark == fault }.map(\.copy)
+        guard !isSilent else { return }
+        let due =
+            trouble(at: now).map { trouble in
+                faulty(at: now).filter { $0.fault.withoutMark == trouble.fault.withoutMark }.map(\.copy)
+            } ?? lagging(at: now)
         for copy in due.sorted(by: { probeTime(of: $0) ?? .zero < probeTime(of: $1) ?? .zero }).prefix(8) {
             probe(copy, isWanted: false)
         }
@@ -156,11 +183,11 @@ public struct MirrorCopies: Sendable {
         case .probe: take(answer, to: request, into: &entry, at: now)
         case .check, .wholeCheck: take(checked: answer, into: &entry, at: now)
         case .blockAudit, .wholeAudit:
-            // Some mirrors make browsers solve a puzzle first, which is no fault.
+            // A wall against browsers is for probes to find.
             if case .fault(.different) = answer { take(checked: answer, into: &entry, at: now) }
         case .sample: break
         }
-        if entry.fault != nil || !entry.isRight && request.kind != .probe {
+        if entry.fault != nil || !entry.isRight && (request.kind != .probe || answer == .limited) {
             entry.probePause.begin(upTo: .seconds(60), at: now)
         } else {
             entry.probePause.reset()
@@ -175,7 +202,7 @@ public struct MirrorCopies: Sendable {
         let isWanted = exchange(&entry.isWanted, with: false)
         switch answer {
         case .found(let version, _):
-            (entry.seen, entry.probedAt, lostInARow) = (version, probe.began, 0)
+            (entry.seen, entry.probedAt, entry.missed, lostInARow) = (version, probe.began, 0, 0)
             if entry.fault == .different(mark: version.mark), now - entry.checkedAt < Self.memory { return }
             let earlier = entry.fault.take()
             guard !entry.isRight, !isChecking(probe.copy) else { return }
@@ -197,18 +224,20 @@ public struct MirrorCopies: Sendable {
             if fault.isAbsence, entry.fault == nil, !entry.marks.isEmpty { lostInARow += 1 }
             entry.fault = fault
             entry.probedAt = probe.began
-        case .silent, .inconclusive: break
+        case .silent, .limited, .inconclusive: break
         }
     }
 
     private func take(checked answer: MirrorAnswer, into entry: inout Entry, at now: Instant) {
         entry.checkedAt = now
         switch answer {
-        case .found(let version, _):
+        case .found(var version, _):
+            version.isWalled = entry.seen?.isWalled == true
             (entry.seen, entry.fault, entry.marks) = (version, nil, entry.marks.suffix(3) + [version.mark])
         case .fault(.unaffordable):
             entry.fault = .unaffordable
             entry.checks.giveBack(Self.checkRate)
+        case .limited: entry.checks.giveBack(Self.checkRate)
         case .fault(let fault):
             (entry.fault, entry.marks) = (fault, [])
             if case .different = fault { entry.doubtedBefore = .max }
@@ -225,12 +254,20 @@ public struct MirrorCopies: Sendable {
 
     /// Leaves out the files that have been replaced at their paths.
     private func faulty(at now: Instant) -> [(copy: MirrorCopy, fault: MirrorFault)] {
-        let found = ordered { $0.fault != nil && $0.readAt.map { now - $0 < Self.memory } ?? true }
+        let found = ordered { $0.fault != nil && $0.isCurrent && $0.readAt.map { now - $0 < Self.memory } ?? true }
         guard !found.isEmpty else { return [] }
         let latest = Dictionary(entries.lazy.map { ($0.path, $1.since) }, uniquingKeysWith: max)
         return found.compactMap { copy, entry in
             entry.fault.flatMap { entry.since == latest[copy.path] ? (copy, $0) : nil }
         }
+    }
+
+    private func lagging(at now: Instant) -> [MirrorCopy] {
+        let absent = faulty(at: now).filter(\.fault.isAbsence).map(\.copy)
+        guard !absent.isEmpty,
+            let newest = entries.values.lazy.filter({ $0.fault == nil && $0.seen != nil }).map(\.since).max()
+        else { return [] }
+        return absent.filter { entries[$0]?.since ?? 0 > newest }
     }
 
     private func ordered(_ isIncluded: (Entry) -> Bool) -> [(key: MirrorCopy, value: Entry)] {

@@ -51,6 +51,12 @@ public struct MirrorVersion: Equatable, Sendable {
     public var tag: String?
     /// In seconds since 1970.
     public var modified: Int64?
+    /// Whether programs that call themselves “Mozilla” get a page or a refusal in its place.
+    public var isWalled = false
+    /// Set if it has a type for text, although it is none. A browser would show its bytes.
+    public var wrongType: String?
+
+    public var suitsBrowsers: Bool { !isWalled && wrongType == nil }
 
     public init(mark: UInt64) { self.mark = mark }
 }
@@ -74,6 +80,8 @@ public enum MirrorAnswer: Equatable, Sendable {
     case fault(MirrorFault)
     /// With the reason.
     case silent(String)
+    /// This node has asked too often.
+    case limited
     /// It says nothing of the mirror.
     case inconclusive
 }

@@ -13,6 +13,9 @@ public struct Mirrors: Sendable {
         /// Whether it is kept for when the share runs low.
         public var isReserve: Bool
         public var (hasHTTPS, takesReferrers) = (true, true)
+        /// The countries whose readers it gets, or else those whose readers it does not.
+        public var (only, except) = (Set<String>(), Set<String>())
+        public var isPaused = false
         public var holder: OutsideHolder
 
         public init(_ holder: OutsideHolder, of folder: String, by publisher: NodeID, isReserve: Bool) {
@@ -23,6 +26,28 @@ public struct Mirrors: Sendable {
             guard publisher == read.publisher, read.path.utf8.starts(with: folder.utf8) else { return nil }
             let rest = String(decoding: read.path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
             return MirrorCopy(read.file, of: read.length, at: rest)
+        }
+
+        fileprivate func isMeant(for read: Read) -> Bool {
+            !isPaused && (only.isEmpty ? !except.contains(read.country) : only.contains(read.country))
+        }
+
+        fileprivate func miss(of read: Read, for copy: MirrorCopy) -> MirrorMiss? {
+            guard let mirror = holder.mirror else { return nil }
+            if mirror.silence != nil { return .silent }
+            if read.isSecure, !hasHTTPS { return .https }
+            if read.family == .v6, !mirror.families.contains(.v6) { return .ipv6 }
+            switch mirror.copies.state(of: copy) {
+            case .faulty(.missing), .faulty(.page): return .lacking
+            case .faulty(.different): return .different
+            case .right(let version) where read.isBrowser && !version.suitsBrowsers: return .browser
+            case .right, .checking, .unchecked: return holder.isSlow(for: read.length) ? .slow : nil
+            case .faulty: return nil
+            }
+        }
+
+        fileprivate func kilometres(to read: Read) -> Double? {
+            read.place.flatMap { holder.mirror?.place?.distance(to: $0) }
         }
     }
 
@@ -37,6 +62,9 @@ public struct Mirrors: Sendable {
         public var doubtedBefore: Int64 = 0
         /// Whether the reader uses HTTPS, and whether it will tell the mirror from which page it comes.
         public var (isSecure, hasReferrer) = (false, false)
+        /// Whether the reader calls itself “Mozilla”.
+        public var isBrowser = false
+        public var (place, country, family) = (Place?.none, "", AddressFamilies.v4)
         /// The bytes that are wanted.
         public var size: ByteCount
         /// Stands for the reader's address; nil if many may share that.
@@ -58,7 +86,10 @@ public struct Mirrors: Sendable {
         public let id: NodeID
         public let copy: MirrorCopy
         public let state: MirrorCopies.State
+        /// Also true while it is slow to answer.
         public let isReserve: Bool
+        /// The distance from the reader, in steps within which mirrors count as equally near.
+        fileprivate let zone: Int
 
         public var version: MirrorVersion? { if case .right(let version) = state { version } else { nil } }
         /// Nil unless the mirror has the file, or is being checked.
@@ -67,6 +98,10 @@ public struct Mirrors: Sendable {
                 ? RoutingMirror(id, isChecked: version != nil, isReserve: isReserve) : nil
         }
     }
+
+    private static let zoneKilometres = 1500.0
+    /// That of a mirror whose place is unknown.
+    private static let unknownZone = 6
 
     public var all: [Entry] = []
 
@@ -79,14 +114,21 @@ public struct Mirrors: Sendable {
         all.firstIndex { $0.holder.id == id }.map { body(&all[$0].holder) }
     }
 
-    /// A check costs a mirror as much as a reader does, so each download has one further mirror checked. If that lacks the file,
-    /// another call with a size of zero tries the next.
+    /// A check costs a mirror as much as a reader does, so each download has one further mirror checked, the nearest first. If that
+    /// lacks the file, another call with a size of zero tries the next.
     public mutating func note(_ read: Read, at now: Instant) {
+        for index in all.indices where read.size > .zero && !read.isForList && all[index].isMeant(for: read) {
+            guard let copy = all[index].copy(for: read), let miss = all[index].miss(of: read, for: copy) else {
+                continue
+            }
+            all[index].holder.mirror?.missed[miss, default: 0] += 1
+            if miss == .lacking { all[index].holder.mirror?.copies.noteMiss(of: copy) }
+        }
         let offers = offers(for: read, at: now)
         var holders = Int64(offers.count { $0.forRouter != nil && !$0.isReserve })
         // Each file begins at another mirror.
-        func rank(_ offer: Offer) -> (Int, UInt64) {
-            (offer.isReserve ? 1 : 0, SeededGenerator.mix(offer.id.short.word ^ read.file.bytes.words.0))
+        func rank(_ offer: Offer) -> (Int, Int, UInt64) {
+            (offer.isReserve ? 1 : 0, offer.zone, SeededGenerator.mix(offer.id.short.word ^ read.file.bytes.words.0))
         }
         for offer in offers.sorted(by: { rank($0) < rank($1) }) {
             if offer.isReserve, holders > 0 || !read.isScarce && read.remaining - read.length > read.share / 2 {
@@ -108,15 +150,19 @@ public struct Mirrors: Sendable {
     /// The mirrors of the file that answer, with what is known of their copies.
     public func offers(for read: Read, at now: Instant) -> [Offer] {
         all.compactMap { entry in
-            guard let copy = entry.copy(for: read), let mirror = entry.holder.mirror,
-                entry.holder.answersInTime(at: now),
+            guard let copy = entry.copy(for: read), let mirror = entry.holder.mirror, entry.holder.report != nil,
+                entry.isMeant(for: read), case let isLate = entry.holder.isLate(at: now),
+                !isLate || read.isScarce && !read.isForList,
                 entry.hasHTTPS || !read.isSecure, entry.takesReferrers || !read.hasReferrer,
                 !read.isForList || !entry.isReserve && mirror.amount.limit == nil,
                 mirror.amount.remaining >= read.length,
                 !mirror.amount.hasHadItsPart(read.reader, ofFileWith: read.length)
             else { return nil }
-            return Offer(
-                id: entry.holder.id, copy: copy, state: mirror.copies.state(of: copy), isReserve: entry.isReserve)
+            let offer = Offer(
+                id: entry.holder.id, copy: copy, state: mirror.copies.state(of: copy),
+                isReserve: entry.isReserve || isLate || mirror.slowness != nil,
+                zone: entry.kilometres(to: read).map { Int($0 / Self.zoneKilometres) } ?? Self.unknownZone)
+            return read.isBrowser && offer.version?.suitsBrowsers == false ? nil : offer
         }
     }
 
@@ -129,15 +175,16 @@ public struct Mirrors: Sendable {
 
     public func isWorthWaiting(_ read: Read, at now: Instant) -> Bool {
         let offers = offers(for: read, at: now).filter { !$0.isReserve || read.isScarce }
-        let mayEndSoon = offers.contains { offer in
-            guard offer.state == .checking, let began = self[offer.id]?.mirror?.copies.wishTime(of: offer.copy) else {
-                return false
-            }
+        // A copy on the reader's own continent is worth the wait, even if a distant one is ready.
+        let ready = offers.filter { $0.version != nil }.map(\.zone).min() ?? .max
+        return offers.contains { offer in
+            guard offer.state == .checking, read.isForList || offer.zone + 2 < ready,
+                let began = self[offer.id]?.mirror?.copies.wishTime(of: offer.copy)
+            else { return false }
             let least =
                 self[offer.id]?.sample?.speed.map { Double(read.length.bytes) / $0.expected.bytesPerSecond } ?? 0
             return read.isScarce || max(now - began, .seconds(least)) < Self.timeout(for: read)
         }
-        return mayEndSoon && (read.isForList || offers.allSatisfy { $0.version == nil })
     }
 
     /// How long a reader waits for a check that it, or one just before it, has caused.

@@ -13,7 +13,9 @@ extension OutsideHolder {
         public internal(set) var silence: String?
         /// The files of the latest reader who was sent there, and of the latest who could have been.
         var (sent, read): (MirrorCopy?, MirrorCopy?)
-        var extraProbes = TokenBucket()
+        /// How many downloads it could not take since the node has started.
+        public internal(set) var missed: [MirrorMiss: Int] = [:]
+        var pace = MirrorPace()
         /// What readers of long files were sent there for since the last sample.
         var unsampled = ByteCount.zero
 
@@ -22,6 +24,10 @@ extension OutsideHolder {
             self.amount = amount
             for (copy, marks) in checked { copies.restore(marks, of: copy) }
         }
+
+        /// How long its answers take, if that is too long.
+        public var slowness: Duration? { pace.slowness }
+        public var limitedAt: Instant? { pace.limitedAt }
 
         var report: Report {
             var report = Report()
@@ -32,25 +38,35 @@ extension OutsideHolder {
         }
     }
 
-    /// A reader waits so long for a probe. While one is later, the mirror gets no readers.
-    public static let probeTimeout = URLProofs.answerPatience
+    /// The least and the most that a reader waits for a probe.
+    static let probeTimeout = URLProofs.answerPatience
+    public static let longestProbe = Duration.seconds(10)
+    /// Below this speed, the router gives it few readers of long files.
+    private static let slowLine = BitRate.megabits(8)
     /// Only a sample shows that a crowd has filled its line. Long files need few audits of blocks, which leaves room for samples.
     private static let resampling = (
         least: ByteCount.mebibytes(8), spacing: ByteCount.mebibytes(256), pause: Duration.seconds(10)
     )
-    /// Up to this rate, each reader has a probe of its own. Beyond it, a probe counts for a second.
-    private static let probeRate = TokenRate(burst: 1_000, every: .milliseconds(50))
 
     public init(_ id: NodeID, _ mirror: Mirror, at now: Instant) {
         self.init(id, at: now)
         (self.mirror, report, audits) = (mirror, mirror.report, OutsideAudits(hasHadFirst: true))
     }
 
-    func answersInTime(at now: Instant) -> Bool {
-        report != nil
-            && mirror?.copies.running.contains {
-                $0.kind == .probe && now - max($0.began, heardAt) >= Self.probeTimeout
-            } == false
+    /// A reader waits so long for a probe. While one is later, the mirror gets only the readers whom this node cannot afford.
+    public var probePatience: Duration { mirror?.pace.patience ?? Self.probeTimeout }
+
+    /// Nil unless its line is slow.
+    public var throttledSpeed: BitRate? {
+        sample?.speed.flatMap { $0.isMeasured && $0.expected < Self.slowLine ? $0.expected : nil }
+    }
+
+    func isLate(at now: Instant) -> Bool {
+        mirror?.copies.running.contains { $0.kind == .probe && now - max($0.began, heardAt) >= probePatience } == true
+    }
+
+    func isSlow(for length: ByteCount) -> Bool {
+        mirror?.slowness != nil || throttledSpeed.map { Double(length.bytes) > $0.bytesPerSecond } == true
     }
 
     // MARK: Sending a reader
@@ -58,7 +74,7 @@ extension OutsideHolder {
     /// Call this when the router has chosen the mirror. The reader then waits until `isConfirmed` knows.
     /// - Returns: the time from which a probe counts for this reader.
     public mutating func confirm(_ copy: MirrorCopy, at now: Instant) -> Instant {
-        let since = mirror?.extraProbes.spend(Self.probeRate, at: now) == true ? now : now - .seconds(1)
+        let since = mirror?.pace.earliestProbe(at: now) ?? now
         if isConfirmed(copy, since: since) == nil { mirror?.copies.probe(copy, isWanted: true) }
         return since
     }
@@ -66,13 +82,17 @@ extension OutsideHolder {
     /// Whether the mirror still has the version that was checked; nil until a probe has shown that.
     public func isConfirmed(_ copy: MirrorCopy, since: Instant) -> Bool? {
         guard report != nil, case .right = mirror?.copies.state(of: copy) else { return false }
-        return mirror?.copies.probeTime(of: copy).map { $0 >= since } == true ? true : nil
+        return mirror?.pace.counts(mirror?.copies.probeTime(of: copy), since: since)
     }
+
+    /// Call this after a fault. That of a file which its owner has replaced or withdrawn is not the mirror's.
+    public mutating func note(_ copy: MirrorCopy, isCurrent: Bool) { mirror?.copies.note(copy, isCurrent: isCurrent) }
 
     /// Counts a reader who is about to be sent there. Returns false if the amount does not allow that.
     public mutating func admit(_ reader: UInt64?, for size: ByteCount, of copy: MirrorCopy) -> Bool {
         guard mirror?.amount.take(size, for: reader) == true else { return false }
         mirror?.sent = copy
+        if isSlow(for: copy.length), let count = mirror?.missed[.slow], count > 0 { mirror?.missed[.slow] = count - 1 }
         if size >= Self.resampling.least { mirror?.unsampled += size }
         audits.noteRedirects(of: size, latest: copy.file)
         return true
@@ -83,7 +103,7 @@ extension OutsideHolder {
     mutating func nextRequest(at now: Instant) -> MirrorRequest? {
         if exchange(&isWanted, with: false) || contactDue <= now {
             let isSilent = report == nil
-            let isWell = !isSilent && mirror?.copies.trouble(at: now) == nil
+            let isWell = !isSilent && mirror?.copies.needsAnotherLook(at: now) == false && mirror?.slowness == nil
             contactDue = now + (isWell ? Self.idlePause : retryPause(at: now))
             mirror?.copies.lookAround(isSilent: isSilent, at: now)
         }
@@ -117,7 +137,13 @@ extension OutsideHolder {
     }
 
     mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) {
-        if mirror?.copies.end(request, with: answer, at: now) == true {
+        let wasSlow = mirror?.slowness != nil
+        switch answer {
+        case .found, .fault: if request.kind == .probe { mirror?.pace.note(answerTime: now - request.began) }
+        case .limited: mirror?.pace.limitedAt = now
+        case .silent, .inconclusive: break
+        }
+        if mirror?.copies.end(request, with: answer, at: now) == true || !wasSlow && mirror?.slowness != nil {
             (changedAt, contactDue) = (now, min(contactDue, now + .seconds(2)))
         }
         if request.kind == .wholeAudit { audits.endWhole(at: now) }
@@ -130,7 +156,7 @@ extension OutsideHolder {
         switch answer {
         case .inconclusive: break
         case .fault(.unaffordable): mirror?.amount.giveBack(request.size)
-        case .found, .fault:
+        case .found, .fault, .limited:
             (report, heardAt) = (mirror?.report, now)
             mirror?.silence = nil
         case .silent(let reason):
@@ -140,6 +166,11 @@ extension OutsideHolder {
             noteSilence(at: now)
         }
     }
+}
+
+/// Why a mirror could not take a download.
+public enum MirrorMiss: Sendable, CaseIterable {
+    case lacking, different, browser, ipv6, https, slow, silent
 }
 
 extension MirrorRequest {

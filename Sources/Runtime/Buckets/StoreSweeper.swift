@@ -30,7 +30,7 @@ final class StoreSweeper: Sendable {
     }
 
     /// False while other records of this node may need an object again.
-    let mayDelete = Mutex<@Sendable () async throws -> Bool>({ false })
+    let mayDelete = Callback<@Sendable () async throws -> Bool>({ false })
     private let store: OwnStore
     private let keeper: StoreKeeper
     private let context: BucketContext
@@ -76,7 +76,7 @@ final class StoreSweeper: Sendable {
             for file in files { note(file, in: url, since: second) }
         }
         let due = heap(of: url).kept.filter { second - $1 >= keep || denied.contains($0) }
-        if !denied.isSuperset(of: due.keys), try await !mayDelete.withLock({ $0 })() {
+        if !denied.isSuperset(of: due.keys), try await !mayDelete.value() {
             try await forget(denied.intersection(due.keys), in: bucket, deleting: true)
             throw CancellationError()
         }
@@ -120,10 +120,10 @@ final class StoreSweeper: Sendable {
     }
 
     private func forget(_ files: Set<FileID>, in bucket: BucketStore, deleting: Bool) async throws {
-        let url = bucket.bucket.settings.url
+        let (url, denied) = (bucket.bucket.settings.url, denied())
         try await withUnwanted(files, in: bucket) { [self] files in
             try await files.filter { deleting && !isSpared($0, in: bucket) }.forEach(atOnce: OwnStore.filesAtOnce) {
-                try await bucket.remove($0)
+                try await denied.contains($0) ? bucket.erase($0) : bucket.remove($0)
             }
             try await context.writeQueue.perform {
                 try $0.remove(remoteFiles: files.map { RemoteRecord($0, store: url, isWanted: false) })

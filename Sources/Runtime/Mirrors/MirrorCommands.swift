@@ -3,6 +3,7 @@ import Library
 import Operations
 import Overlay
 import Primitives
+import Routing
 import Transport
 
 /// Adds, removes and describes this node's mirrors.
@@ -35,6 +36,7 @@ struct MirrorCommands: MirrorOperations {
         mirror.refusesReferrers =
             await trial.refusesReferrers(service.client(of: mirror, isProbe: true, fields: referrer)) ? true : nil
         let earlier = library.mirrors.first { $0.url == mirror.url }
+        mirror.key = earlier?.key ?? Base32.encode((0..<10).map { _ in UInt8.random(in: 0 ... .max) })
         try await roster.save(resuming: mirror.url) { [mirror] mirrors in
             mirrors = mirrors.filter { $0.url != mirror.url } + [mirror]
             guard mirrors.count <= MirrorSettings.limit else {
@@ -46,25 +48,31 @@ struct MirrorCommands: MirrorOperations {
         roster.change(roster.id(of: mirror, by: roster.own)) { $0.handle(.wanted, at: roster.now) }
         service.desk.forgetPaths()
         var view = view(of: mirror)
-        view.place = service.place(among: addresses)
-        view.remarks = trial.remarks + remarks(on: view, after: earlier)
+        view.place = service.place(of: mirror, among: addresses)
+        let lacksIPv6 = !addresses.contains { AddressFamilies($0) == .v6 }
+        view.remarks =
+            try await trial.remarks + remarks(on: view, after: earlier)
+            + (lacksIPv6 ? ["It has no IPv6 address, so readers who come by IPv6 go there last."] : []) + [
+                "Its operator can fill it with this command, even when readers have spent your share: "
+                    + library.copyingCommand(for: mirror)
+            ]
         return view
     }
 
     func remove(_ removal: MirrorRemoval) async throws -> MirrorView {
-        let (given, all) = (MirrorSettings(try MirrorSettings.checked(url: removal.mirror), for: ""), library.mirrors)
-        let rest = { (mirror: MirrorSettings) in mirror.url.drop { $0 != ":" } }
-        let meant =
-            all.first { $0.url == given.url }.map { [$0] }
-            ?? all.filter { [rest($0), "://\($0.name)/", "://\($0.host)/"].contains(rest(given)) }
-        guard meant.count == 1, case let view = view(of: meant[0]) else {
-            let found = meant.isEmpty ? "no mirror" : "several mirrors"
-            throw AdminError(
-                .unusable,
-                "This node has \(found) at “\(removal.mirror.excerpt)”; give a URL from `\(program) mirror list`.")
-        }
+        let view = view(of: try mirror(called: removal.mirror))
         try await roster.save { $0.removeAll { $0.url == view.mirror.url } }
         return view
+    }
+
+    func perform(_ pause: MirrorPause) async throws -> MirrorView {
+        let url = try mirror(called: pause.mirror).url
+        try await roster.save { mirrors in
+            for index in mirrors.indices where mirrors[index].url == url {
+                mirrors[index].isPaused = pause.isPaused ? true : nil
+            }
+        }
+        return view(of: try mirror(called: url))
     }
 
     func copies(of id: FileID) async -> [OutsideCopyView] {
@@ -92,7 +100,10 @@ struct MirrorCommands: MirrorOperations {
                 ? "It refuses links from other sites; make sure that its operator wants your readers." : nil,
             service.allowance.paysForReceiving
                 ? "Since receiving is billed, most checks take only samples, which can miss a small difference." : nil,
-            view.place.map { "It is at \($0)." } ?? "Its place is unknown, so nearer mirrors may be preferred.",
+            view.place.map {
+                "It is at \($0)" + (mirror.location == nil ? "; if it is behind a CDN, give --location." : ".")
+            }
+                ?? "Its place is unknown, so nearer mirrors may be preferred; --location gives it one.",
             mirror.amount.map { "It is asked for at most \($0) in a period." }
                 ?? earlier?.amount.map { "Its limit of \($0) is lifted." },
             mirror.isReserve == true
@@ -102,45 +113,24 @@ struct MirrorCommands: MirrorOperations {
     }
 
     private func view(of mirror: MirrorSettings) -> MirrorView {
-        var view = MirrorView(mirror, id: roster.id(of: mirror, by: roster.own))
-        guard let known = roster.state.withLock({ [view] in $0.machines[view.id]?.mirror }) else { return view }
-        let checked = known.copies.checked
-        (view.place, view.files, view.sent) = (known.place, checked.count, known.amount.used)
-        if known.amount.remaining < checked.map(\.copy.length).min() ?? PathFile.smallLimit { view.state = .exhausted }
-        if !library.isOwner(mirror.owner) {
-            (view.state, view.problem) = (
-                .failing,
-                "is for “\(mirror.owner)”, which no longer exists. Delete the copies there, and run `\(program) mirror remove`."
-            )
-        } else if known.amount.isUnknown {
-            view.problem =
-                "rests until the next period, since it may have sent its amount after the restored backup was made. "
-                + "To go on from the recorded \(known.amount.used), add it again with its --amount."
-        } else if let reason = known.silence {
-            (view.state, view.problem) = (
-                .silent, "does not answer (\(reason)), and gets no readers until it does. \(Self.advice)"
-            )
-        } else if let (fault, paths) = known.copies.trouble(at: roster.now) {
-            view.state = if case .different = fault { .stale } else { .failing }
-            view.problem = Self.sentence(on: fault, at: paths)
-        }
-        view.problem = view.problem.map { "The mirror \(mirror.url) \($0)" }
-        return view
+        let id = roster.id(of: mirror, by: roster.own)
+        return MirrorView(
+            mirror, id: id, roster.state.withLock { $0.machines[id] }, hasOwner: library.isOwner(mirror.owner),
+            at: roster.now)
     }
 
-    private static let advice = "Ask its operator, or end its use with `\(program) mirror remove`."
-
-    /// Follows the mirror's name.
-    private static func sentence(on fault: MirrorFault, at paths: [String]) -> String {
-        let files = HumanReadable.list(paths.prefix(3).map { "“\($0.printable)”" }, of: paths.count)
-        return switch fault {
-        case .different: "is stale: it has other bytes for \(files). Their readers go elsewhere until it is updated."
-        case .missing: "lacks or forbids all files that were tried lately: \(files). Fill it, or check its URL."
-        case .page: "sends a web page in place of \(files), as a parked domain does. \(advice)"
-        case .refused(let reason): "\(reason), and so gets no readers for \(files). \(advice)"
-        case .unaffordable:
-            "gets no readers for \(files), since this node has too little of its share left for the check."
+    private func mirror(called text: String) throws -> MirrorSettings {
+        let (given, all) = (MirrorSettings(try MirrorSettings.checked(url: text), for: ""), library.mirrors)
+        let rest = { (mirror: MirrorSettings) in mirror.url.drop { $0 != ":" } }
+        let meant =
+            all.first { $0.url == given.url }.map { [$0] }
+            ?? all.filter { [rest($0), "://\($0.name)/", "://\($0.host)/"].contains(rest(given)) }
+        guard meant.count == 1 else {
+            let found = meant.isEmpty ? "no mirror" : "several mirrors"
+            throw AdminError(
+                .unusable, "This node has \(found) at “\(text.excerpt)”; give a URL from `\(program) mirror list`.")
         }
+        return meant[0]
     }
 }
 

@@ -1,6 +1,7 @@
 import Allowance
 import Catalogue
 import Edge
+import Geography
 import Library
 import Operations
 import Overlay
@@ -15,7 +16,13 @@ final class MirrorDesk: MirrorBackend {
     private static let pathLimit = 4_096
     private static let pathLifetime = Duration.seconds(5)
 
+    /// A request for a few bytes counts as so many of a mirror's own download.
+    private static let leastCopied: Int64 = 16_384
+
     let roster: MirrorRoster
+    private let locator: AddressLocator
+    /// How much of each file each mirror has fetched as a copy, by a hash of both.
+    private let copied = Mutex<[Int: Int64]>([:])
     private let library: Library
     private let budgets: FileBudgets
     private let allowance: LockedAllowance
@@ -26,6 +33,7 @@ final class MirrorDesk: MirrorBackend {
         (roster, library, budgets, allowance) = (
             try MirrorRoster(of: runner), runner.library, runner.budgets, runner.allowance
         )
+        locator = runner.locator
     }
 
     func mayHave(_ file: RoutingFile, at path: () -> [UInt8]?) -> Bool {
@@ -50,17 +58,41 @@ final class MirrorDesk: MirrorBackend {
         }
         guard wish.isForList else { return links(for: read) }
         return await withTaskGroup(of: MirrorLink?.self) { [links = links(for: read)] group in
-            for link in links { group.addTask { await self.confirm(link.offer) ? link : nil } }
+            for link in links { group.addTask { await self.confirm(link.offer, for: wish) ? link : nil } }
             return await group.reduce(into: []) { if let link = $1 { $0.append(link) } }
         }
     }
 
     func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool {
         let offer = link.offer
-        guard await confirm(offer),
+        guard await confirm(offer, for: wish),
             roster.change(offer.id, { $0.admit(wish.reader, for: wish.size, of: offer.copy) }) == true
         else { return false }
         return await roster.secureAmount(of: offer.id)
+    }
+
+    func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)? {
+        guard let client = wish.client, wish.file.publisher == roster.own,
+            let id = roster.state.withLock({ state in
+                state.settings.first { id, mirror in
+                    mirror.key != nil && mirror.key == wish.key || state.addresses[id]?.contains(client) == true
+                }?.key
+            })
+        else { return nil }
+        let (key, size) = ([id.bytes, wish.file.id.bytes].hashValue, max(wish.size.bytes, Self.leastCopied))
+        return copied.withLock { copied in
+            if copied.count >= 16 * Self.pathLimit { copied = [:] }
+            // A download that broke off may begin again.
+            guard copied[key, default: 0] < wish.file.length.bytes else { return nil }
+            copied[key, default: 0] += size
+            return { [self] sent in self.copied.withLock { $0[key]? -= size - max(sent, Self.leastCopied) } }
+        }
+    }
+
+    /// True in doubt, and for the mirrors of members.
+    func isCurrent(_ copy: MirrorCopy, at mirror: MirrorSettings) async -> Bool {
+        guard copy != .root, library.mirrors.contains(mirror) else { return true }
+        return (try? await library.isCurrent(copy.file, at: mirror.folder + copy.path)) != false
     }
 
     /// Without any request to a mirror.
@@ -93,19 +125,34 @@ final class MirrorDesk: MirrorBackend {
         read.doubtedBefore =
             file.publisher == roster.own ? library.doubtedDate(at: path, length: file.length, since: read.since) : .max
         (read.isSecure, read.hasReferrer) = (wish.isSecure, wish.hasReferrer)
+        read.isBrowser = wish.isBrowser
+        if let client = wish.client {
+            (read.place, read.country) = (locator.place(of: client), locator.country(of: client)?.uppercased() ?? "")
+            read.family = AddressFamilies(client)
+        }
         (read.share, read.remaining) = (allowance.usage.limits.share, file.own == .complete ? wish.remaining : .zero)
         return read
     }
 
     func forgetPaths() { paths.withLock { $0 = [:] } }
 
-    private func confirm(_ offer: Mirrors.Offer) async -> Bool {
-        guard let since = roster.change(offer.id, { $0.confirm(offer.copy, at: roster.now) }) else { return false }
+    private func confirm(_ offer: Mirrors.Offer, for wish: MirrorWish) async -> Bool {
+        guard
+            let (since, patience) = roster.change(
+                offer.id, { ($0.confirm(offer.copy, at: roster.now), $0.probePatience) })
+        else { return false }
         let result = { @Sendable (state: MirrorRoster.State) in
             state.machines[offer.id]?.isConfirmed(offer.copy, since: since)
         }
-        await roster.state.wait(atMost: OutsideHolder.probeTimeout) { result($0) != nil }
-        return roster.state.withLock { result($0) } == true
+        // The router has chosen it although it is late or slow, so the reader has nowhere else to go.
+        let isLast = offer.isReserve && wish.remaining < wish.size
+        await roster.state.wait(atMost: isLast ? OutsideHolder.longestProbe : patience) { result($0) != nil }
+        return roster.state.withLock { state in
+            guard result(state) == true,
+                case .right(let version) = state.machines[offer.id]?.mirror?.copies.state(of: offer.copy)
+            else { return false }
+            return version.suitsBrowsers || !wish.isBrowser
+        }
     }
 
     private func path(for wish: MirrorWish) async -> String? {

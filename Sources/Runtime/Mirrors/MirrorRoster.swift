@@ -15,6 +15,7 @@ final class MirrorRoster: Sendable {
     struct State {
         var machines = Mirrors()
         var settings: [NodeID: MirrorSettings] = [:]
+        var addresses: [NodeID: [IPAddress]] = [:]
         /// The mirrors whose place has to be found.
         var unplaced: [NodeID] = []
         /// When a reader could last have used a member's mirror.
@@ -126,10 +127,13 @@ final class MirrorRoster: Sendable {
         _ mirrors: [MirrorSettings], by publisher: NodeID, checks: [String: [Check]], in state: inout State,
         where isMeant: (MirrorSettings) -> Bool
     ) {
+        var checks = checks
         for entry in state.machines.all where entry.publisher == publisher {
-            if let old = state.settings[entry.holder.id], isMeant(old), !mirrors.contains(old) {
-                remove(entry.holder.id, from: &state)
+            guard let old = state.settings[entry.holder.id], isMeant(old), !mirrors.contains(old) else { continue }
+            checks[old.url] = entry.holder.mirror?.copies.checked.map {
+                Check(path: $0.path, file: $0.file, length: $0.length, marks: $1)
             }
+            remove(entry.holder.id, from: &state)
         }
         for mirror in mirrors {
             let id = id(of: mirror, by: publisher)
@@ -141,6 +145,8 @@ final class MirrorRoster: Sendable {
                 OutsideHolder(id, known, at: now), of: mirror.folder, by: publisher,
                 isReserve: mirror.isReserve == true)
             (entry.hasHTTPS, entry.takesReferrers) = (mirror.url.hasPrefix("https:"), mirror.refusesReferrers != true)
+            (entry.only, entry.except) = (Set(mirror.only ?? []), Set(mirror.except ?? []))
+            entry.isPaused = mirror.isPaused == true
             state.machines.all.append(entry)
             state.settings[id] = mirror
             state.unplaced.append(id)
@@ -150,7 +156,7 @@ final class MirrorRoster: Sendable {
 
     private func remove(_ id: NodeID, from state: inout State) {
         state.machines.all.removeAll { $0.holder.id == id }
-        state.settings[id] = nil
+        (state.settings[id], state.addresses[id]) = (nil, nil)
         routing.apply(.nodeGone(id))
     }
 

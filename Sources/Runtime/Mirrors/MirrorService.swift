@@ -39,7 +39,12 @@ struct MirrorService: Service {
                         group.addTask {
                             let answer =
                                 await roster.secureAmount(of: id) ? perform(request, at: mirror, id) : .inconclusive
-                            roster.change(id) { $0.handle(.answered(request, answer), at: roster.now) }
+                            var isCurrent = true
+                            if case .fault = answer { isCurrent = await desk.isCurrent(request.copy, at: mirror) }
+                            roster.change(id) { [isCurrent] in
+                                $0.note(request.copy, isCurrent: isCurrent)
+                                $0.handle(.answered(request, answer), at: roster.now)
+                            }
                         }
                     }
                     pause = .seconds(roster.hasOwn ? 1 : 60)
@@ -54,7 +59,9 @@ struct MirrorService: Service {
         await DispatchQueue.global().perform { AdvertisedAddresses.all(of: mirror.host) ?? [] }
     }
 
-    func place(among addresses: [IPAddress]) -> Place? { addresses.lazy.compactMap { locator.place(of: $0) }.first }
+    func place(of mirror: MirrorSettings, among addresses: [IPAddress]) -> Place? {
+        mirror.place ?? addresses.lazy.compactMap { locator.place(of: $0) }.first
+    }
 
     /// - Parameter isProbe: these are a part of redirects, and so go on when nothing is left for copies.
     func client(of mirror: MirrorSettings, isProbe: Bool, fields: [HeaderField]? = nil) -> MirrorClient {
@@ -73,7 +80,7 @@ struct MirrorService: Service {
             var requests: [(NodeID, MirrorSettings, MirrorRequest)] = []
             for index in state.machines.all.indices {
                 let id = state.machines.all[index].holder.id
-                while let mirror = state.settings[id],
+                while !state.machines.all[index].isPaused, let mirror = state.settings[id],
                     case .request(let request) = state.machines.all[index].holder.next(at: roster.now)
                 {
                     requests.append((id, mirror, request))
@@ -132,7 +139,8 @@ struct MirrorService: Service {
         guard let mirror = roster.state.withLock({ $0.settings[id] }), case let addresses = await addresses(of: mirror),
             !addresses.isEmpty
         else { return }
-        let place = place(among: addresses)
+        let place = place(of: mirror, among: addresses)
+        roster.state.withLock { $0.addresses[id] = addresses }
         roster.change(id) { holder in
             holder.mirror?.place = place
             holder.mirror?.families = addresses.reduce(into: []) { $0.formUnion(AddressFamilies($1)) }

@@ -40,7 +40,7 @@ final class CatchUpService: Service {
         counted = Mutex((runner.overlay.initial.ledger.state.period.ends, context.allowance.usage.spent.sum))
         assumed = Mutex(try AssumedSpending(in: runner.database))
         follow(context.ranked(forVaultOf: context.own, among: runner.overlay.initial.membership.members))
-        buckets.sweeper.mayDelete.withLock { $0 = { [weak self] in try await self?.isUndisputed() == true } }
+        buckets.sweeper.mayDelete.value = { [weak self] in try await self?.isUndisputed() == true }
     }
 
     var current: CatchUp { machine.withLock(\.self) }

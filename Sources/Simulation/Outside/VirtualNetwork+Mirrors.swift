@@ -86,9 +86,10 @@ extension VirtualNetwork {
         guard let offer = clients[id]?.mirrorSearch?.offers.first(where: { $0.id == holder }),
             let since = changeMirror(index(of: holder), at: run, { $0.confirm(offer.copy, at: now) })
         else { return false }
-        let end = now + OutsideHolder.probeTimeout
+        let patience = nodes[run.node].mirrors.machines[holder]?.probePatience ?? .zero
+        let end = now + patience
         clients[id]?.mirrorSearch?.phase = .confirming(offer, since: since, until: end)
-        wait(id, atMost: OutsideHolder.probeTimeout, at: run)
+        wait(id, atMost: patience, at: run)
         return true
     }
 

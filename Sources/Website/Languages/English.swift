@@ -50,6 +50,13 @@ struct English: ReaderLanguage {
             "If you have Potluck, this command fetches and checks all files, and later only the changes:"
         case .checkListAdvice:
             "To check another copy, save the list of checksums in it, and run “sha256sum -c SHA256SUMS” there."
+        case .pickHolder: "Pick a server. The first is probably the fastest for you."
+        case .noHolders: "No server can send this file now; try again later."
+        case .mirrors: "Mirrors"
+        case .mirrorServing: "up to date"
+        case .mirrorStale: "has outdated files"
+        case .mirrorBehindSince: "behind since"
+        case .mirrorUnused: "not in use now"
         case .helpHeading: "Help serve this"
         case .helpAdvice:
             "Do you have a server with bandwidth to spare? It can send these files to other readers. Open its ports 80, 443 and 8080, "

@@ -50,6 +50,13 @@ struct German: ReaderLanguage {
             "Wenn Sie Potluck haben, holt und prüft dieser Befehl alle Dateien, später nur noch die Änderungen:"
         case .checkListAdvice:
             "Um eine andere Kopie zu prüfen, speichern Sie die Liste der Prüfsummen darin und führen Sie dort „sha256sum -c SHA256SUMS“ aus."
+        case .pickHolder: "Wählen Sie einen Server. Der erste ist für Sie wahrscheinlich der schnellste."
+        case .noHolders: "Zurzeit kann kein Server diese Datei senden; versuchen Sie es später noch einmal."
+        case .mirrors: "Spiegelserver"
+        case .mirrorServing: "aktuell"
+        case .mirrorStale: "hat veraltete Dateien"
+        case .mirrorBehindSince: "im Rückstand seit"
+        case .mirrorUnused: "zurzeit nicht in Gebrauch"
         case .helpHeading: "Beim Ausliefern helfen"
         case .helpAdvice:
             "Haben Sie einen Server mit freier Bandbreite? Er kann diese Dateien an andere ausliefern. Öffnen Sie seine Ports "

@@ -29,6 +29,7 @@ enum ReaderWord: CaseIterable {
     case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
     case otherWays, torrentPrivacy, magnetAdvice, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
     case play, subtitles, embed, wholeFolder, wholeFolderAdvice, checkListAdvice
+    case pickHolder, noHolders, mirrors, mirrorServing, mirrorStale, mirrorBehindSince, mirrorUnused
     case helpHeading, helpAdvice, helpTerms, helpThanks
 }
 

@@ -8,8 +8,11 @@ extension Visit {
         let items: [Markup] = views.map {
             let remove = action(
                 "Remove", "remove-mirror", on: $0.mirror.url, asking: "Send \($0.mirror.name) no more readers?")
+            let isPaused = $0.mirror.isPaused == true
+            let pause = action(
+                isPaused ? "Resume" : "Pause", isPaused ? "resume-mirror" : "pause-mirror", on: $0.mirror.url)
             return
-                "<li>\($0.mirror.url)\(markup: remove)<p>For <bdi>\($0.mirror.folder)</bdi> · \($0.summary)</p>\(markup: .warning($0.problem))</li>"
+                "<li>\($0.mirror.url)\(markup: pause)\(markup: remove)<p>For <bdi>\($0.mirror.folder)</bdi> · \($0.summary)</p>\(markup: .warning($0.problem))</li>"
         }
         let fields: Markup = """
             \(markup: .hidden("action", "add-mirror"))

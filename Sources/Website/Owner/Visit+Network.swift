@@ -122,6 +122,8 @@ extension Visit {
         case "stop-support": _ = try await node.support.change(SupportChange(stop: what))
         case "add-mirror": return try await networkPage(result: addMirror(at: what))
         case "remove-mirror": _ = try await node.mirrors.remove(MirrorRemoval(what))
+        case "pause-mirror", "resume-mirror":
+            _ = try await node.mirrors.perform(MirrorPause(what, isPaused: form["action"] == "pause-mirror"))
         case "join":
             try await join(with: what)
             return .redirect(to: Self.networkPath, .joined)

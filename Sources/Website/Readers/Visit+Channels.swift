@@ -12,10 +12,12 @@ extension Visit {
             return try await channelPage()
         }
         try site.limits.admitStableName(from: request.household)
+        var link = try target.get()
+        if request.head.asksForHolders { link += link.contains("?") ? "&mirrorlist" : "?mirrorlist" }
         return WebResponse(
             .found,
             fields: [
-                ("Location", try target.get()), ("Cache-Control", "no-cache"), ("Access-Control-Allow-Origin", "*"),
+                ("Location", link), ("Cache-Control", "no-cache"), ("Access-Control-Allow-Origin", "*"),
             ])
     }
 

@@ -6,27 +6,31 @@ final class RecentValues<Value: Sendable>: Sendable {
     /// Each value counts at least this much, which bounds their number.
     private static var leastSize: Int { 4096 }
 
+    private struct State {
+        var entries: [String: (value: Value, size: Int, used: ContinuousClock.Instant)] = [:]
+        var total = ByteCount.zero
+    }
+
     private let limit: ByteCount
-    private let entries = Mutex<[String: (value: Value, size: Int, used: ContinuousClock.Instant)]>([:])
+    private let state = Mutex(State())
 
     init(limit: ByteCount) { self.limit = limit }
 
     subscript(key: String) -> Value? {
-        entries.withLock {
-            $0[key]?.used = .now
-            return $0[key]?.value
+        state.withLock {
+            $0.entries[key]?.used = .now
+            return $0.entries[key]?.value
         }
     }
 
     func keep(_ value: Value, size: Int, as key: String) {
-        entries.withLock { entries in
-            entries[key] = (value, max(size, Self.leastSize), .now)
-            var total = ByteCount(entries.values.reduce(0) { $0 + $1.size })
-            guard total > limit else { return }
-            for (other, entry) in entries.sorted(by: { $0.value.used < $1.value.used })
-            where other != key && total > limit.percent(75) {
-                entries[other] = nil
-                total -= ByteCount(entry.size)
+        state.withLock { state in
+            let size = max(size, Self.leastSize)
+            state.total += ByteCount(size - (state.entries.updateValue((value, size, .now), forKey: key)?.size ?? 0))
+            guard state.total > limit else { return }
+            for (other, _) in state.entries.map({ ($0, $1.used) }).sorted(by: { $0.1 < $1.1 })
+            where other != key && state.total > limit.percent(75) {
+                state.total -= ByteCount(state.entries.removeValue(forKey: other)?.size ?? 0)
             }
         }
     }

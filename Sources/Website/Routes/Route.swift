@@ -69,6 +69,8 @@ struct Route: Sendable {
         Route("GET", "/robots.txt", .anyone) { try $0.robots() },
         Route("GET", "/-/oembed", .anyone) { try await $0.embedding() },
         Route("GET", "/-/page", .anyone) { try await $0.pageOfPath() },
+        Route("GET", "/-/holders", .anyone) { try await $0.holdersPage() },
+        Route("GET", "/-/mirrors", .anyone) { try await $0.mirrorsPage() },
         Route("GET", "/-/player", .anyone) { try await $0.embeddedPlayer() },
         Route("GET", "/-/assets/:name", .anyone) { try Asset.response(named: $0.parameters[0]) },
 

@@ -104,6 +104,8 @@ class Proxy:
         self.faults_left = 0.0
         # Gets the method and the path.
         self.on_request: Callable[[str, str], object] = lambda *_: None
+        # A provider's own rule. Returns whether it has answered the request.
+        self.rule: Callable[[Relay], bool] = lambda _: False
         # "bytes" of objects that the bucket has sent, its "refusals", and the "parts" that it has received.
         self.counts: Counter[str] = Counter()
         self.lock = threading.Lock()
@@ -157,6 +159,8 @@ class Relay(BaseHTTPRequestHandler):
             time.sleep(0.05)
         if proxy.fault is Fault.DOWN or len(body) < length:
             self.close_connection = True
+        elif proxy.rule(self):
+            return
         elif proxy.applies(Fault.SLOW_DOWN):
             self.refuse(503, "SlowDown", "Please reduce your request rate.")
         elif self.command == "POST" and "uploadId=" in self.path and proxy.applies(Fault.ERROR_IN_200):

@@ -73,6 +73,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         tokens[phase] = anna.succeed("account", "token", f"old-{phase}")
         anna.succeed("deny", link(phase, "u"))
         anna.succeed("mirror", "add", f"{origin.url}old-{phase}/", "--for", "old-before")
+        anna.succeed("mirror", "add", f"{origin.url}idle-{phase}/", "--for", "old-before")
 
     return {
         "post": Operation("posts", lambda p: ["post", file(f"{p}.bin")], lambda p: offers(f"{p}.bin")),
@@ -101,6 +102,9 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "supporters": Operation("supporters", lambda p: ["supporters", switch(p)], lambda _: not value("supporters")["wantsHelp"], is_one_value=True),
         "removed supporter": Operation("supporters", lambda p: ["supporters", "--remove", f"fan-{p}"], lambda p: f"fan-{p}" not in str(value("supporters")["supporters"])),
         "mirror": Operation("mirrors", lambda p: ["mirror", "add", f"{origin.url}new-{p}/", "--for", "old-before"], lambda p: f"/new-{p}/" in str(value("mirrors"))),
+        "paused mirror": Operation(
+            "mirror-pauses", lambda p: ["mirror", "pause", f"{origin.url}idle-{p}/"],
+            lambda p: any(f"/idle-{p}/" in view["mirror"]["url"] and "isPaused" in view["mirror"] for view in value("mirrors"))),
         "removed mirror": Operation("mirror-removals", lambda p: ["mirror", "remove", f"{origin.url}old-{p}/"], lambda p: f"/old-{p}/" not in str(value("mirrors"))),
         "support": Operation(
             "own-support", lambda p: ["join", "--support", fans[p].succeed("invite", "--supporter")], lambda p: f"fan-{p}" in str(value("supporters")["supported"])),

@@ -73,6 +73,8 @@ def failing(scene: Scene) -> None:
     dead.stop()
     parked.stop()
     parked.start(PARKED)
+    # In a crowd, a probe counts for a second.
+    time.sleep(1)
     scene.expect("the next readers", project.read(40), {project.here: 40})
     until(TIMEOUT, lambda: project.states() == ["stale", "silent", "failing"], "all three are found out")
     scene.expect("`status` names them", [mirror.url in project.node.succeed("status") for mirror in mirrors], [True] * 3)
@@ -88,6 +90,7 @@ def failing(scene: Scene) -> None:
     project.wait_for(dead)
     scene.expect("a version that differs in a few bytes comes from", set(project.read(30)) - {project.here}, {dead.name})
     dead.process.send_signal(signal.SIGSTOP)
+    time.sleep(1)
     scene.expect("readers while that mirror hangs", project.read(16), {project.here: 16})
 
 
@@ -166,6 +169,7 @@ def staying_here(scene: Scene) -> None:
     scene.expect("their servers", servers | {urlsplit(download(private).url).netloc}, {project.here})
     scene.expect("paths at the mirror", {path for path, _, _ in mirror.requests() if "no-such" not in path} - {"/"}, {"/app.zip"})
     os.utime(mirror.files / "app.zip", (1e9, 1e9))
+    time.sleep(1)
     project.wait_for(mirror)
     requests = {"Origin": "https://app.example"}, {"If-Modified-Since": "Sat, 01 Jan 2005 00:00:00 GMT"}
     scene.expect("a script, and a reader whom the mirror's date would mislead", {project.server_for(each) for each in requests}, {project.here})
@@ -278,6 +282,48 @@ def billed(scene: Scene) -> None:
     scene.expect("readers of the corrected file", project.read(5, "fixed.img"), {project.here: 5})
 
 
+def troubles(scene: Scene) -> None:
+    """Mirrors with a wall, with wrong types, and without the latest release."""
+    project = Project(scene)
+    node, expect = project.node, scene.expect
+    for rules, words in {f"if ($http_user_agent ~ Mozilla) {{ {PARKED} }}": "wall", "default_type text/plain;": "as text/plain"}.items():
+        project.add(mirror := project.server(rules))
+        project.wait_for(mirror)
+        expect("a browser; `status`", (project.server_for({"User-Agent": "Mozilla/5.0"}), words in node.succeed("status")), (project.here, True))
+        node.succeed("mirror", "remove", mirror.name)
+    project.add(mirror := project.server())
+    project.wait_for(mirror)
+    project.files["new.zip"] = write(project.root / "new.zip", LENGTH)
+    os.utime(project.root / "new.zip", (time.time() + 60,) * 2)
+    time.sleep(1)
+    node.succeed("post", "--as", "project/", str(project.root))
+    expect("readers of a release that it lacks", project.read(14, "new.zip", at_once=1), {project.here: 14})
+    until(TIMEOUT, lambda: "is behind since" in node.succeed("status"), "`status` says that it is behind")
+    node.succeed("unpost", "project/new.zip")
+    until(TIMEOUT, lambda: project.states() == ["serving"], "a withdrawn file is no fault of the mirror")
+
+
+def pausing(scene: Scene) -> None:
+    """The owner pauses a mirror, keeps it to a country, and shows it to readers."""
+    project = Project(scene)
+    node, expect, mirror = project.node, scene.expect, project.server()
+    project.add(mirror)
+    project.wait_for(mirror)
+    expect("the public page before the owner wants it", download(node.url + "/-/mirrors").status, 404)
+    node.succeed("mirror", "pause", mirror.name)
+    expect("readers during a pause", project.read(4), {project.here: 4})
+    project.add(mirror, "--only", "AQ")
+    expect("  and outside its country", project.read(4), {project.here: 4})
+    project.add(mirror, "--sponsor", "A & B", "--sponsor-link", "https://ab.example/")
+    project.wait_for(mirror)
+    expect("whole checks", sum(size == LENGTH and agent.startswith("200 Potluck") for _, size, agent in mirror.requests()), 1)
+    page = download(node.url + "/-/mirrors").body.decode()
+    expect("the public page lacks", [words for words in (mirror.name, "up to date", "A &amp; B", "https://ab.example/") if words not in page], [])
+    for link in project.link(), node.ask("show", "project/app.zip")["file"]["link"]:
+        page = download(link + "?mirrorlist").body.decode()
+        expect("?mirrorlist names the mirror and the node", (f'href="{mirror.url}app.zip"' in page, "app.zip?direct" in page), (True, True))
+
+
 def many_files(scene: Scene) -> None:
     """Adding a mirror costs the same for any number of files."""
     project = Project(scene, is_source=True)
@@ -296,5 +342,6 @@ def many_files(scene: Scene) -> None:
 
 SCENES = [
     *separate(setup, named(failing, counting, withdrawing, staying_here, odd_servers, amounts, restored_amounts, resuming, billed), "nginx"),
+    *separate(setup, named(troubles, pausing), "nginx"),
     *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
 ]

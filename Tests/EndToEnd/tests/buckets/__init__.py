@@ -15,6 +15,7 @@ from tests.buckets import (
     bucket_archives,
     bucket_faults,
     bucket_keepers,
+    bucket_providers,
     bucket_sources,
     bucket_stores,
 )
@@ -45,6 +46,9 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "traffic": bucket_stores.traffic,
     "clock": bucket_faults.clock,
     "restart": bucket_faults.restart,
+    "host_names": bucket_providers.host_names,
+    "download_cap": bucket_providers.download_cap,
+    "versions": bucket_providers.versions,
 }
 LONG_STEPS = {
     "mixtures": bucket_keepers.mixtures,

@@ -189,7 +189,7 @@ def takedown(scene: TreeScene) -> None:
     expect("`unpost` names where the first cut stays", "stays: down/a/backup.mp4" in scene.node.succeed("unpost", "down/a/talk.mp4"), True)
     scene.wait_for_end(ids[1:])
     scene.publish(root, "down/")
-    scene.run("potluck post --as down/b/first a/talk.mp4; echo >a/talk.mp4", root)
+    scene.run("potluck post --as down/b/first a/talk.mp4; potluck post --as down/b/other a/other; echo >a/talk.mp4", root)
     scene.publish(root, "down/")
     expect("  also for a folder's link", "stays: down/b/first" in scene.node.succeed("unpost", f"{scene.node.url}/down/a/"), True)
     said = scene.run("potluck account remove down 2>&1", root)
