@@ -41,8 +41,7 @@ extension Claim {
         return switch kind {
         case .link: nil
         case .publication: owner + "/" + name
-        case .path: owner + "/" + key
-        case .source: owner + "/" + TreePath.composed(SourcePaths.segments(of: key))
+        case .path, .source: fullPath
         }
     }
 

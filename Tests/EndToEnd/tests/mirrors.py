@@ -286,7 +286,8 @@ def troubles(scene: Scene) -> None:
     """Mirrors with a wall, with wrong types, and without the latest release."""
     project = Project(scene)
     node, expect = project.node, scene.expect
-    for rules, words in {f"if ($http_user_agent ~ Mozilla) {{ {PARKED} }}": "wall", "default_type text/plain;": "as text/plain"}.items():
+    wall = f"if ($http_user_agent ~ Mozilla) {{ rewrite ^ /puzzle; }} location = /puzzle {{ {PARKED} }}"
+    for rules, words in {wall: "wall", "default_type text/plain;": "as text/plain"}.items():
         project.add(mirror := project.server(rules))
         project.wait_for(mirror)
         expect("a browser; `status`", (project.server_for({"User-Agent": "Mozilla/5.0"}), words in node.succeed("status")), (project.here, True))
