@@ -237,7 +237,7 @@ extension WebClient.Answer {
         version.tag = self["etag"].flatMap { $0.utf8.count <= 80 ? $0 : nil }
         version.modified = self["last-modified"].flatMap(HTTPDate.second)
         if let type = self["content-type"], type.lowercased().hasPrefix("text/"), !type.lowercased().contains("utf-16"),
-            tail?.contains(where: { $0 < 7 }) == true
+            tail?.contains(where: { $0 < 0x20 && !"\t\n\u{C}\r\u{1B}".utf8.contains($0) }) == true
         {
             version.wrongType = String(type.prefix { $0 != ";" }).excerpt
         }

@@ -125,6 +125,8 @@ def earlier_lines(scene: Scene) -> None:
     """Those of version 0.4.0 go by the ending."""
     root = scene.folder.folder("earlier")
     files = {name: write(root / "files" / name, SMALL) for name in ("a.zip", "a.jar")}
+    # A source that has had the new lines keeps to what its site allows.
+    scene.node.command("source", "remove", "downloads")
     scene.add("downloads", root / "files")
     printed = output(Release.V0_4.program(), "web-server", "nginx", "--old-links", "--data", str(scene.node.data))
     with NginxSite(root, scene.node.port, printed=printed) as site:

@@ -196,7 +196,7 @@ def checksums(scene: TreeScene) -> None:
     os.utime(root / "app.zip", (0, 1_000_000_000))
     link, digest = scene.add("summed", root), hashlib.sha256(files["app.zip"]).hexdigest().encode()
     page = scene.get(link).body
-    expect("a date, a button, the checksum", [part in page for part in (b" 2001<", b'"app.zip.sha256"', digest)], [True, True, False])
+    expect("a date, a button, the checksum", [part in page for part in (" 2001 · ".encode(), b'"app.zip.sha256"', digest)], [True, True, False])
     found = scene.run(f"wget -r -np -nd {link}; ls", scene.folder.folder("summed-copy"))
     expect("wget fetches", found.split(), ["app.zip", "index.html"])
     expect("the button leads to the checksum", scene.get(link + "app.zip.sha256?", Accept="text/html").body[:64] == digest, True)

@@ -176,4 +176,4 @@ def open_index(browser: Window, root: Path) -> list[str]:
     browser.wait("document.querySelector('#queue li:last-child a')", "the folder is published", 300)
     browser.press(root.name)
     browser.wait_for_text(f"ben/{root.name}/")
-    return browser.run("return [...document.querySelectorAll('.items a')].map(link => link.innerText)")
+    return browser.run("return [...document.querySelectorAll('.items li > a')].map(link => link.innerText)")
