@@ -48,7 +48,7 @@ import Transport
         #expect(found.status == wanted.status && found.fields["Location"] == wanted.fields["Location"])
         // This member has no postings, so it offers to look the checksums up.
         let text = wanted.text.replacing(
-            /(<li><a href="([^"]+)">[^<]*<\/a><small>[^<]*<\/small><p>)SHA-256 <code>\w{64}<\/code>/
+            /(<li><a href="([^"]+)">[^<]*<\/a><small>[^<]*<button[^<]*<\/button><\/small><p>)SHA-256 <code>\w{64}<\/code>/
         ) {
             #"\#($0.1)<button formaction="\#($0.2).sha256">SHA-256</button>"#
         }

@@ -61,8 +61,8 @@ struct RouteTableTests {
         case nil: break
         }
         let reply = try await send(route, to: path, as: person)
-        // This site has no sources.
-        if reply.text.contains("There is no source") { return true }
+        // This site has no sources, and no mirrors.
+        if ["There is no source", "lists no mirrors"].contains(where: { reply.text.contains($0) }) { return true }
         let isRefused = [.forbidden, .notFound].contains(reply.status) || reply.fields["Location"] == "/-/sign-in"
         #expect(isRefused || reply.status.rawValue < 400, "\(route): \(reply.text)")
         return !isRefused
@@ -108,6 +108,10 @@ struct RouteTableTests {
             try await person.request("POST", path + "?folder=paul", [], ["Potluck-Token": person.token])
         case "POST /-/trees/files", "POST /-/sources/purge":
             try await person.request("POST", path + "?name=d.bin", [2], ["Potluck-Token": person.token])
+        case "PATCH /-/trees/files":
+            try await person.append("a", to: path + "?name=e.bin&length=2&id=\(file)", at: 0, isLast: false)
+        case "GET /-/page": try await person.page(path + "?path=paul/slides/2026/a.pdf")
+        case "GET /-/mirrors": try await person.request("GET", path)
         case "POST /-/trees/delete": try await person.submit(path, ["path": "old"])
         case "GET /-/oembed", "GET /-/player": try await person.page(path + "?url=http://attic.example/f/\(file)/")
         case "POST /-/import": try await person.submitParts(path, ["stop": "paul"])

@@ -15,7 +15,7 @@ public struct MemberShelf: Sendable {
     public let version: Int
     let owner: OwnerEntry
     let isDenied: Bool
-    let site: String
+    public let site: String
     let store: IndexStore
     let node: any NameHost
     let library: Library

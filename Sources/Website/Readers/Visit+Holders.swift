@@ -33,7 +33,7 @@ extension Visit {
     /// Exists once the owner has listed a mirror.
     func mirrorsPage() async throws -> WebResponse {
         let (text, views) = (language, try await listedMirrors())
-        guard !views.isEmpty else { throw HTTPError.notFound }
+        guard !views.isEmpty else { throw HTTPError(.notFound, "This node lists no mirrors.") }
         let items: [Markup] = views.map { view in
             let isUsed = view.mirror.isPaused != true && [.serving, .stale].contains(view.state)
             let lag = view.behindSince.map { "\(text.word(.mirrorBehindSince)) \(text.date($0))" }

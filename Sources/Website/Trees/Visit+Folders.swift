@@ -78,7 +78,7 @@ extension Visit {
         let (appeal, account, text) = (try await shelf.appeal(), request.segments[0], language)
         let mirrors = site.settings.mirrorHosts(request.segments.joined(separator: "/") + "/")
         let snapshot = try await site.node.recent()
-        let node = (member == nil ? nil : snapshot.facts.networkURL) ?? snapshot.siteURL(of: account)
+        let node = member?.site ?? snapshot.siteURL(of: account)
         let hasSums = site.library.sources.settings[account]?.s3 == nil
         let whole: Markup = """
             <p class="take">\(text.word(.wholeFolderAdvice))</p>

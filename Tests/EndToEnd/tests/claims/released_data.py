@@ -48,6 +48,8 @@ WITHDRAWALS = [
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     site, record = unpack(program, folder.folder("released"))
     node, wanted = site.node, record["answers"]
+    # The owner now sees all accounts, and the downloads of bytes that are at two paths count once.
+    wanted["downloads of the paths of anna"] |= {"bob/notes/single.mp3": 3, f"{SOURCE}/shared-source.mp3": 0}
     if time.time() > record["time"] + COUNTS_SECONDS:
         figures.note("The archive's counts are too old to be compared; make it anew.")
         record["pages"] = {}

@@ -361,15 +361,16 @@ def revalidate(scene: PodcastScene, path: str, fields: dict[str, str]) -> None:
 
     def is_known() -> bool:
         head = scene.ask(path, fields).fields
-        conditions.update(
-            {"If-None-Match": head["ETag"], "If-Modified-Since": head["Last-Modified"]}
-        )
-        return statuses() == [304, 304]
+        conditions["If-None-Match"] = head["ETag"]
+        # Pages have no date.
+        if path.endswith(".xml"):
+            conditions["If-Modified-Since"] = head["Last-Modified"]
+        return set(statuses()) == {304}
 
     # A date cannot tell two versions of the same second apart.
     until(TIMEOUT, is_known, "both validators give 304")
     scene.owner.publish("news.mp3", mp3())
-    scene.expect("  tag and date give 304, and after an upload", statuses(), [200, 200])
+    scene.expect("  tag and date give 304, and after an upload", set(statuses()), {200})
 
 
 def moving_out(scene: PodcastScene) -> None:
