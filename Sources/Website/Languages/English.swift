@@ -53,7 +53,7 @@ struct English: ReaderLanguage {
         case .pickHolder: "Pick a server. The first is probably the fastest for you."
         case .noHolders: "No server can send this file now; try again later."
         case .mirrors: "Mirrors"
-        case .mirrorServing: "up to date"
+        case .mirrorServing: "in use"
         case .mirrorStale: "has outdated files"
         case .mirrorBehindSince: "behind since"
         case .mirrorUnused: "not in use now"

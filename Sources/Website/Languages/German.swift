@@ -53,7 +53,7 @@ struct German: ReaderLanguage {
         case .pickHolder: "Wählen Sie einen Server. Der erste ist für Sie wahrscheinlich der schnellste."
         case .noHolders: "Zurzeit kann kein Server diese Datei senden; versuchen Sie es später noch einmal."
         case .mirrors: "Spiegelserver"
-        case .mirrorServing: "aktuell"
+        case .mirrorServing: "in Gebrauch"
         case .mirrorStale: "hat veraltete Dateien"
         case .mirrorBehindSince: "im Rückstand seit"
         case .mirrorUnused: "zurzeit nicht in Gebrauch"

@@ -19,13 +19,10 @@ extension Visit {
                 #"<li><a rel="nofollow noreferrer" href="\#(holder.link)">\#(host)</a><small>\#(distance)</small>\#(markup: sponsor)</li>"#
         }
         let advice = text.word(items.isEmpty ? .noHolders : .pickHolder)
-        let name =
-            request.holders.first.flatMap { FileLink($0.link)?.name }
-            ?? request.holders.first.flatMap {
-                PercentEncoding.decode(TreePath.segments(of: $0.link).last ?? "")
-            }
+        let name = request.holders.first?.link.prefix { $0 != "?" }.split(separator: "/").last
         return Page(
-            title: name ?? text.word(.download), lead: "\(text.size(file.length))",
+            title: name.flatMap { PercentEncoding.decode($0) } ?? text.word(.download),
+            lead: "\(text.size(file.length))",
             content: #"<p class="take">\#(advice)</p>\#(markup: .list(items))"#, language: text
         ).response(.ok, at: site.settings)
     }

@@ -319,10 +319,11 @@ def pausing(scene: Scene) -> None:
     project.wait_for(mirror)
     expect("whole checks", sum(size == LENGTH and agent.startswith("200 Potluck") for _, size, agent in mirror.requests()), 1)
     page = download(node.url + "/-/mirrors").body.decode()
-    expect("the public page lacks", [words for words in (mirror.name, "up to date", "A &amp; B", "https://ab.example/") if words not in page], [])
+    expect("the public page lacks", [words for words in (mirror.name, "· in use", "A &amp; B", "https://ab.example/") if words not in page], [])
     for link in project.link(), node.ask("show", "project/app.zip")["file"]["link"]:
         page = download(link + "?mirrorlist").body.decode()
         expect("?mirrorlist names the mirror and the node", (f'href="{mirror.url}app.zip"' in page, "app.zip?direct" in page), (True, True))
+        expect("  and the file", "<title>app.zip" in page, True)
 
 
 def many_files(scene: Scene) -> None:
