@@ -166,6 +166,7 @@ def full_disk(scene: TreeScene) -> None:
         with Network(scene.program, [Plan("anna", "DE")], disk) as network:
             [node], film = network.nodes, str(root / "film")
             node.succeed("post", film, str(root / "note"))
+            until(TIMEOUT, lambda: (reserve := node.data / "potluck.sqlite-reserve").exists() and reserve.stat().st_blocks > 0, "it has a reserve")
             # Only the reserve for the database stays free.
             (disk / "filler").write_bytes(bytes(node.ask("status")["freeDisk"] + 100_000))
             ways = [
