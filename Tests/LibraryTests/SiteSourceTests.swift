@@ -27,14 +27,14 @@ import Transport
     }
 
     private func isTaken(
-        from reader: String, cookie: String? = nil, at host: String = "blog.example", disk: String = ""
+        from reader: String, cookie: String? = nil, at host: String = "blog.example", isNginx: Bool = false
     ) async throws
         -> Bool
     {
         var request = SiteRequest()
         (request.host, request.name, request.folder) = ("https://\(host):443", "blog.example", "/files")
         (request.target, request.reader) = ("/files/a.zip", IPAddress(reader))
-        request.diskPath = disk
+        request.isFromNginx = isNginx
         request.fields = cookie.map { [HeaderField(name: "cookie", value: $0)] } ?? []
         return try await world.paths.outcome(of: request, for: SourcePaths.Wish(key: Self.key, wantsBytes: false))
             == .taken
@@ -77,22 +77,25 @@ import Transport
         status: Int
     ) async throws {
         world.claims.outside.withLock { $0 = status }
-        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await !isTaken(from: reader)) }
-        #expect(try await isTaken(from: "192.168.1.5"))
+        for reader in ["91.1.1.1", "91.1.2.1", "192.168.1.5"] { #expect(try await !isTaken(from: reader)) }
+        #expect(try await isTaken(from: "127.0.0.1"))
         #expect(await !world.paths.isOpen(Self.key))
         world.claims.outside.withLock { $0 = 206 }
         world.time.advance(by: .seconds(601))
         try await publish()
     }
 
-    @Test func `makes nothing public while no member can ask, and takes only what the web server has on its disk`()
+    @Test func `makes nothing public while no member can ask, and takes only readers who have passed all rules`()
         async throws
     {
         world.claims.outside.withLock { $0 = nil }
-        #expect(try await !isTaken(from: "91.1.1.1", disk: #filePath + ".missing"))
-        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader, disk: #filePath)) }
+        for reader in ["91.1.1.1", "192.168.1.5"] { #expect(try await !isTaken(from: reader)) }
+        for reader in ["91.1.1.1", "91.1.2.1"] { #expect(try await isTaken(from: reader, isNginx: true)) }
         #expect(await !world.paths.isOpen(Self.key))
         #expect(await world.paths.problem?.contains("--no-outside-check") == true)
+        world.server.state.withLock { $0.files["a.zip"]?.fields["Potluck-Static"] = "yes" }
+        world.time.advance(by: .seconds(11))
+        #expect(try await isTaken(from: "91.1.1.1"))
         world.claims.outside.withLock { $0 = 206 }
         world.time.advance(by: .seconds(61))
         try await publish()

@@ -6,8 +6,8 @@ public import Transport
 public struct SiteRequest: Sendable {
     /// Shows that it comes from the printed lines.
     public var secret = ""
-    /// Whether it has come in the format SCGI. Only the web server itself can send that.
-    public private(set) var isFromNginx = false
+    /// Whether it has come in the format SCGI. Only the web server itself can send that. It then also lets an application decide on the reader.
+    public var isFromNginx = false
     /// Decoded; the first is the source.
     public var segments: [String] = []
     /// As it is written in the request that the node then answers.
@@ -20,8 +20,6 @@ public struct SiteRequest: Sendable {
     public var folder = ""
     /// The path and query as the reader has written them.
     public var target = ""
-    /// Where the web server would find the file, unless an application sends it.
-    public var diskPath = ""
     public var server: IPAddress?
     public var reader: IPAddress?
     public var fields: [HeaderField] = []
@@ -66,9 +64,6 @@ public struct SiteRequest: Sendable {
         let segments = (try? head.segments()) ?? []
         (self.segments, encodedPath, reader, target) = (segments, head.pathText, client, head.siteTarget ?? "")
         (secret, host) = (head.value(of: "potluck-site") ?? "", head.value(of: "potluck-host") ?? "")
-        diskPath =
-            head.value(of: "potluck-root").map { $0 + (PercentEncoding.decode(target.prefix { $0 != "?" }) ?? "") }
-            ?? ""
         server = head.value(of: "potluck-server").flatMap { IPAddress($0) }
         folder = target.prefix { $0 != "?" }.split(separator: "/").dropLast(max(0, segments.count - 1)).map { "/" + $0 }
             .joined()
@@ -81,7 +76,6 @@ public struct SiteRequest: Sendable {
         case "POTLUCK_FILE": segments = value.utf8.split(separator: UInt8(ascii: "/")).compactMap { String($0) }
         case "POTLUCK_HOST": host = value
         case "POTLUCK_FOLDER": folder = value
-        case "POTLUCK_DISK": diskPath = value
         case "SERVER_NAME": name = value
         case "REQUEST_URI": target = value
         case "SERVER_ADDR": server = IPAddress(value)

@@ -9,7 +9,7 @@ extension Library {
     public func choose(for request: SiteRequest) async -> SiteChoice {
         let outcome = await outcome(of: request)
         if let mark = request.checkMark {
-            sources.checks.withLock { if $0[mark] != nil { $0[mark] = .some((outcome, request.reader)) } }
+            sources.checks.withLock { if $0[mark] != nil { $0[mark] = .some((outcome, request)) } }
         }
         return outcome == .taken ? .takes : outcome == .wrongSecret ? .distrusts : .leaves
     }

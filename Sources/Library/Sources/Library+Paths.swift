@@ -78,6 +78,7 @@ extension Library: PathBackend {
         let paths = try await sources.paths(of: name)
         let claim = request.head.value(of: "potluck-site")
         wish.isFromSite = claim.map(sources.isSiteSecret) == true && !mustBePosted
+        wish.seenAtSite = request.head.value(of: "potluck-seen")
         // Apache with the lines of version 0.5.0 asks no question first. Requests for the node's name have another host.
         if claim == "1", request.head.hostName == "127.0.0.1" { await paths.noteOutdatedLines() }
         guard await paths.admits(wish) else { throw HTTPError.notFound }

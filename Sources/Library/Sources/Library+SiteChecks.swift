@@ -10,7 +10,7 @@ import Transport
 
 // `source check`: what a site does with a stranger's requests for a source's files.
 extension Library {
-    private typealias Handover = (outcome: SiteOutcome, reader: IPAddress?)
+    private typealias Handover = (outcome: SiteOutcome, request: SiteRequest)
     private typealias Verdict = (sentence: String, isFault: Bool)
 
     private static let sampleLimit = 5
@@ -40,10 +40,12 @@ extension Library {
         }
         var view = SiteCheckView()
         for (link, key) in samples {
-            let (status, local) = await tryHere(link, key, of: paths)
+            let (status, local, needsMember) = await tryHere(link, key, of: paths)
             var verdict = local
             if !local.isFault, let outside = await tryOutside(link, key, statusHere: status, of: paths) {
                 (view.member, verdict) = (outside.member, outside.verdict ?? local)
+            } else if !local.isFault, needsMember, source.outsideCheck != false {
+                verdict = ("The site keeps this file. " + SourcePaths.withoutMember, true)
             }
             view.findings.append(SiteCheckView.Finding(link, verdict.sentence, isFault: verdict.isFault))
         }
@@ -58,11 +60,13 @@ extension Library {
         return (value, sources.checks.withLock { $0.removeValue(forKey: mark) ?? nil })
     }
 
-    private func tryHere(_ link: String, _ key: String?, of paths: SourcePaths) async -> (status: Int, Verdict) {
+    private func tryHere(_ link: String, _ key: String?, of paths: SourcePaths) async -> (
+        status: Int, Verdict, needsMember: Bool
+    ) {
         var request = WebClient.request("GET", link)
         request.timeLimit = .seconds(8)
         guard let plain = await paths.pieces.host.firstByte(of: request) else {
-            return (0, ("The site does not answer this node, or its certificate is not valid.", true))
+            return (0, ("The site does not answer this node, or its certificate is not valid.", true), false)
         }
         let (handed, handover) = await watching { [request] mark in
             var request = request
@@ -70,28 +74,24 @@ extension Library {
                 request.fields.filter { $0.name != "CDN-Loop" } + [HeaderField(name: SiteCheck.field, value: "\(mark)")]
             return await paths.pieces.host.firstByte(of: request)
         }
-        guard let outcome = handover?.outcome else {
-            return (plain.status, await explain(plain, at: link, key, of: paths))
+        guard let handover else { return (plain.status, await explain(plain, at: link, key, of: paths), false) }
+        guard handover.outcome == .taken else {
+            return (plain.status, Self.explain(handover.outcome, of: paths.name), false)
         }
-        guard outcome == .taken else { return (plain.status, Self.explain(outcome, of: paths.name)) }
+        let needsMember = SiteView(plain, at: sources.clock.second)?.hasAllRules(for: handover.request) != true
+        return (plain.status, compare(plain, with: handed), needsMember)
+    }
+
+    private func compare(_ plain: AnswerHead, with handed: AnswerHead?) -> Verdict {
         guard let handed, [200, 206, 302].contains(handed.status) else {
-            return (
-                plain.status,
-                (
-                    "With the node, readers get \(handed.map { "the status \($0.status)" } ?? "no answer"); `\(program) status` may say why.",
-                    true
-                )
-            )
+            let answer = handed.map { "the status \($0.status)" } ?? "no answer"
+            return ("With the node, readers get \(answer); `\(program) status` may say why.", true)
         }
         let lost = SiteView(plain, at: sources.clock.second)?.lost(in: handed) ?? []
+        guard !lost.isEmpty else { return ("The node answers, and nothing differs but the sender.", false) }
         return (
-            plain.status,
-            lost.isEmpty
-                ? ("The node answers, and nothing differs but the sender.", false)
-                : (
-                    "With the node, \(HumanReadable.names(lost)) is lost, changed or sent twice; remove the site's lines that change a proxy's headers.",
-                    true
-                )
+            "With the node, \(HumanReadable.names(lost)) is lost, changed or sent twice; remove the site's lines that change a proxy's headers.",
+            true
         )
     }
 
@@ -178,7 +178,7 @@ extension Library {
                 )
             )
         }
-        guard let reader = handover?.reader, TrustedProxies.isLocal(reader) else { return (member, nil) }
+        guard let reader = handover?.request.reader, TrustedProxies.isLocal(reader) else { return (member, nil) }
         return (member, (ProxySetupNotice.local(reader).sentence + ".", true))
     }
 }

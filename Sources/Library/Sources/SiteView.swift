@@ -12,7 +12,7 @@ struct SiteView: Sendable {
     private static let ignored = [
         "date", "age", "server", "via", "alt-svc", "connection", "keep-alive", "upgrade", "etag", "last-modified",
         "accept-ranges", "content-type", "content-length", "content-range", "x-powered-by",
-        "x-request-id",
+        "x-request-id", "potluck-static",
         "x-cache", "x-cache-status", "x-proxy-cache", "server-timing",
     ]
     /// These do their work on a redirect too, or matter only for pages. Other holders need not send them.
@@ -30,6 +30,8 @@ struct SiteView: Sendable {
     /// See `PathFile.fields`.
     private(set) var fileFields: [String: String] = [:]
     private let fields: CacheFields
+    /// See `Wish.seenAtSite`.
+    private let seen: String
 
     /// Nil if the answer is no file, or is made for one reader.
     init?(_ head: AnswerHead, at second: Int64) {
@@ -39,6 +41,7 @@ struct SiteView: Sendable {
             case let type = head.fields.value(of: "content-type") ?? MediaType.unknown, MediaType.isWellFormed(type)
         else { return nil }
         mediaType = type
+        seen = (head.fields.value(of: "last-modified") ?? "") + "|" + (head.fields.value(of: "content-type") ?? "")
         for field in head.fields where !Self.ignored.contains(field.name.lowercased()) {
             if Self.ofLink.contains(where: field.name.lowercased().hasPrefix) {
                 linkFields.append(field)
@@ -49,6 +52,14 @@ struct SiteView: Sendable {
     }
 
     var modified: Int64? { fields.modified }
+
+    /// Whether nothing decides on this reader that the web server has not applied, or is about to.
+    func hasAllRules(for request: SiteRequest) -> Bool {
+        request.isFromNginx || fields.head.fields.value(of: "potluck-static") == "yes"
+    }
+
+    /// An application may refuse a reader with the status 200, and a page or a placeholder.
+    func isSeen(as other: String) -> Bool { seen.prefix { $0 != ";" } == other.prefix { $0 != ";" } }
 
     /// Whether a reader names this version, whose tag only the site knows.
     func isNamed(in request: SiteRequest) -> Bool {

@@ -55,6 +55,9 @@ extension SourcePaths {
     /// About the most hosts of a site, and the most processes of its web server.
     private static let hostLimit = 64
     private static let hour = Duration.seconds(3600)
+    static let withoutMember =
+        "No member can confirm that the site's files are public; that needs one of version 0.6, and a site at this node's address. "
+        + "If the site has no rules that go by a reader's address, add the source again with --no-outside-check."
 
     // MARK: Readers at the site
 
@@ -93,9 +96,9 @@ extension SourcePaths {
     }
 
     /// The node's own requests may have passed a rule for this machine, also in an application that has not seen the reader. A member is
-    /// a true stranger. If none can ask, the reader gets only what the web server itself would have sent, and nothing becomes public.
+    /// a true stranger. If none can ask, nothing becomes public, and the reader has to have passed all rules itself.
     private func admits(outsider request: SiteRequest, to key: String, at asked: SourceSite) async -> Bool {
-        guard request.checkMark == nil, request.reader?.isPrivate == false, !isOpen(key) else { return true }
+        guard request.checkMark == nil, request.reader?.isLoopback != true, !isOpen(key) else { return true }
         if paths[key]?.atSite.confirmation.map({ $0.until < clock.now() }) ?? true {
             paths[key]?.atSite.confirmation = (
                 Task { await statusOutside(of: key, at: asked) }, clock.now() + Self.confirmationLifetime.answered
@@ -114,9 +117,9 @@ extension SourcePaths {
             return true
         }
         paths[key]?.atSite.confirmation?.until = min(until, clock.now() + Self.confirmationLifetime.missing)
-        let isOnDisk = request.diskPath.hasPrefix("/") && access(request.diskPath, F_OK) == 0
-        if await outlet.hasHelpers() && isSecond || !isOnDisk { watch.unconfirmedAt = clock.now() }
-        return isOnDisk
+        let hasPassed = paths[key]?.atSite.view?.hasAllRules(for: request) == true
+        if await outlet.hasHelpers() && isSecond || !hasPassed { watch.unconfirmedAt = clock.now() }
+        return hasPassed
     }
 
     /// Nil if no member can ask.
@@ -131,7 +134,11 @@ extension SourcePaths {
     func isOpen(_ key: String) -> Bool { site == nil || paths[key]?.isOpen == true }
 
     /// Whether this reader may get the file.
-    func admits(_ wish: Wish) -> Bool { isOpen(wish.key) || wish.isFromSite && paths[wish.key]?.atSite.view != nil }
+    func admits(_ wish: Wish) -> Bool {
+        guard wish.isFromSite else { return isOpen(wish.key) }
+        guard let view = paths[wish.key]?.atSite.view else { return isOpen(wish.key) }
+        return wish.seenAtSite.map(view.isSeen) ?? true
+    }
 
     func noteOutdatedLines() { watch.outdatedAt = clock.now() }
 
@@ -139,10 +146,7 @@ extension SourcePaths {
         func isRecent(_ time: Instant?) -> Bool { time.map { clock.now() - $0 < Self.hour } == true }
         guard isRecent(watch.outdatedAt) else {
             guard isRecent(watch.unconfirmedAt), pieces.source.outsideCheck != false else { return nil }
-            return
-                "Old links to the source “\(name)” get no help, since no member has confirmed that its files are public; that needs "
-                + "one of version 0.6, and a site at this node's address. If the site has no rules that go by a reader's address, "
-                + "add the source again with --no-outside-check."
+            return "Old links to the source “\(name)” get no help. " + Self.withoutMember
         }
         return "The lines that hand old links to the source “\(name)” are outdated; print them again with "
             + "`\(program) web-server <nginx, apache or caddy> --old-links`, and then run `\(program) source check \(name) <link>`."

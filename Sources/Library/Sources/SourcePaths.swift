@@ -57,6 +57,8 @@ actor SourcePaths {
         var isFromReader = true
         /// Whether the source's site has handed the request over.
         var isFromSite = false
+        /// The date, a bar and the type of what the site would have sent to this very reader. Only nginx tells that.
+        var seenAtSite: String?
         /// How long a question of this reader has to wait. Throws if too many are waiting.
         var admit: @Sendable () throws -> Duration = { .zero }
     }

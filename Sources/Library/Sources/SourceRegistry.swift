@@ -33,7 +33,7 @@ public final class SourceRegistry: Sendable {
     let texts = CompressedTexts()
     let digests = SourceDigests()
     /// The requests of running checks by their marks, with what has become of those that a site has handed over.
-    let checks = Mutex<[UInt64: (outcome: SiteOutcome, reader: IPAddress?)?]>([:])
+    let checks = Mutex<[UInt64: (outcome: SiteOutcome, request: SiteRequest)?]>([:])
     private let state = Mutex(State())
     private let configuring = DispatchQueue(label: "potluck.sources")
     /// The caches in the same folder that belong to no source.

@@ -2,8 +2,11 @@
 
 import hashlib
 import http.client
+import http.server
 import os
 import re
+import socket
+import threading
 import time
 from base64 import b64encode
 from contextlib import closing
@@ -13,6 +16,7 @@ from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
 from harness.existing_sites import ApacheSite, CaddySite, NginxSite, Site
+from harness.network import Plan, free_ports
 from harness.scenes import Part
 from harness.source_scene import BROWSER, TIMEOUT, Scene, listed, write
 
@@ -20,6 +24,7 @@ LARGE = 500_000
 PATIENCE = 20
 PASSWORD = "auth_basic family; auth_basic_user_file ROOT/passwords;"
 APP = "proxy_pass http://unix:ROOT/app;"
+SEEING_APP = "proxy_set_header X-Real-IP $remote_addr; proxy_pass http://unix:ROOT/seeing;"
 # They belong to the file. All others count as the site's link gives them, also with a redirect.
 OF_FILE = "content-type", "cache-control", "x-robots-tag", "x-licence", "content-encoding", "last-modified"
 OF_LINK = "strict-transport-security", "x-frame-options", "vary", "www-authenticate"
@@ -38,6 +43,11 @@ class Case:
 
 def within(rules: str) -> str:
     return f"location /files/ {{ {rules} HOOK }}"
+
+
+def application(rules: str) -> str:
+    """One that is told the reader's address."""
+    return f"server {{ listen unix:ROOT/seeing; root ROOT; set_real_ip_from unix:; real_ip_header X-Real-IP; {rules} }}"
 
 
 NGINX = {
@@ -70,6 +80,7 @@ NGINX = {
     "webp": Case(within("add_header Vary Accept; try_files $uri$smaller $uri =404;"), name="a.jpg", http='map $http_accept $smaller { default ""; ~image/webp .webp; }'),
     "other-file": Case(within("try_files $uri.webp =404;"), "site", "a.jpg"),
     "private": Case(within("add_header Cache-Control private;"), "site"),
+    "application-bans-home": Case(f"location / {{ {SEEING_APP} HOOK }}", http=application("deny 192.168.1.0/24;")),
     "cache": Case(f"proxy_cache pages; proxy_cache_valid any 10m; location / {{ {APP} HOOK }}", http="proxy_cache_path ROOT/cache keys_zone=pages:1m;"),
     "limit": Case(within("limit_req zone=each;"), http="limit_req_zone $binary_remote_addr zone=each:1m rate=1r/m;"),
 }  # fmt: skip
@@ -150,7 +161,7 @@ class OwnCaddy(OwnSite, CaddySite):
 
 
 def parts(kind: type[OwnSite]) -> dict[str, Part]:
-    return {part.__name__: partial(part, kind) for part in (configurations, closing_later)}
+    return {part.__name__: partial(part, kind) for part in (configurations, closing_later, alone)}
 
 
 def read(scene: Scene, link: str, fields: dict[str, str]) -> tuple[dict, str | int]:
@@ -173,7 +184,7 @@ def read(scene: Scene, link: str, fields: dict[str, str]) -> tuple[dict, str | i
     if is_friend and "&cache=" not in link:
         # The site has left that open.
         seen["cache-control"] = set()
-    return seen, seen["status"] if seen["status"] != 200 else "friend" if is_friend else "node" if "Repr-Digest" in last or len(last["ETag"]) > 50 else "site"
+    return seen, seen["status"] if seen["status"] != 200 else "friend" if is_friend else "node" if "Repr-Digest" in last or len(last.get("ETag", "")) > 50 else "site"
 
 
 def readers(number: int) -> dict[str, dict[str, str]]:
@@ -250,6 +261,50 @@ def closing_later(kind: type[OwnSite], scene: Scene) -> None:
         scene.start()
         expect("  after a restart: the closed file, and the other", [*map(at_node, ("members/book.pdf", "a.mp3"))], [at_site("members/book.pdf"), 200])
         scene.node.succeed("source", "remove", "closing")
+
+
+def alone(kind: type[OwnSite], scene: Scene) -> None:
+    """No member can ask, and an application lets only this machine in, although the file is in the site's root too."""
+    expect, (app_port,) = scene.figures.expect, free_ports(1)
+    passing = {
+        "nginx": f"location / {{ proxy_set_header X-Forwarded-For $remote_addr; proxy_pass http://127.0.0.1:{app_port}; HOOK }}",
+        "apache": f"ProxyPass /files/ http://127.0.0.1:{app_port}/files/",
+        "caddy": f"reverse_proxy 127.0.0.1:{app_port}",
+    }[kind.name]
+
+    class Application(http.server.SimpleHTTPRequestHandler):
+        def send_head(self):
+            reader = self.headers["X-Forwarded-For"].split(",")[0]
+            with socket.socket() as probe:
+                # Only this machine's addresses can be bound.
+                try:
+                    probe.bind((reader, 0))
+                except OSError:
+                    if self.path.endswith("book.pdf"):
+                        return self.send_error(403)
+                    self.path = "/files/a.mp3.webp" if self.path.endswith("unread.pdf") else self.path
+            return super().send_head()
+
+        def log_message(self, *_) -> None:
+            pass
+
+    with set_up(kind, scene, "alone", Case(passing)) as site, scene.new_network("single", [Plan("single", "DE")]) as network:
+        [node], links = network.nodes, [f"{site.url}/files/{name}" for name in ("members/book.pdf", "unread.pdf", "a.mp3")]
+        app = http.server.ThreadingHTTPServer(("127.0.0.1", app_port), partial(Application, directory=site.root))
+        app.handle_error = lambda *_: None
+        threading.Thread(target=app.serve_forever, daemon=True).start()
+        with closing(app.socket):
+            before = [read(scene, link, {})[0]["bytes"] for link in links]
+            node.succeed("source", "add", "alone", str(site.root / "files"))
+            site.change(passing, node.succeed("web-server", site.name, "--old-links", "alone=/files"))
+            after = [read(scene, link, {}) for link in links]
+            if kind is OwnNginx:
+                expect("nginx alone: a refusal, a placeholder and a public file", [seen["bytes"] for seen, _ in after], before)
+                expect("  their senders", [sender for _, sender in after], [403, "site", "node"])
+            else:
+                expect(f"{kind.name} alone: files from the node", [sender for _, sender in after].count("node"), 0)
+                expect("  `source check` says what to do", "--no-outside-check" in node.command("source", "check", "alone", links[2]).stdout, True)
+            app.shutdown()
 
 
 def checks(scene: Scene) -> None:
