@@ -1,4 +1,5 @@
 import CLinux
+import Catalogue
 import Glibc
 import NIOCore
 import Overlay
@@ -62,6 +63,17 @@ struct OutgoingFile {
                 ?? (clinux_is_cached(descriptor, bytes.lowerBound - start, Int64(bytes.count)) != 0)
         }
         return isReady ?? true
+    }
+
+    /// The whole of a short file, if it is in memory and has its ID. Hashing it takes less time than asking another thread.
+    func verifiedCopy(ofLength length: Int64, with allocator: ByteBufferAllocator) -> ByteBuffer? {
+        guard isWatched, length <= PieceGeometry.blockSize.bytes * 2,
+            (try? handle.withUnsafeFileDescriptor { clinux_is_all_cached($0, 0, length) }) ?? 0 != 0,
+            let body = try? copy(0..<length, with: allocator)
+        else { return nil }
+        var hasher = FileHasher()
+        body.withUnsafeReadableBytes { hasher.update($0) }
+        return hasher.finish().fileID == id ? body : nil
     }
 
     /// Loads the bytes into memory and verifies them. Waits for the disk.

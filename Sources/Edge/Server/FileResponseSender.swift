@@ -186,6 +186,12 @@ final class FileResponseSender: RoundMember {
             isWriting = false
             return connection.close()
         }
+        if remote == nil, slice.count == request.file.length.bytes,
+            let body = file.verifiedCopy(ofLength: slice.upperBound, with: connection.channel.allocator)
+        {
+            connection.rounds.bodies.keep(body, of: request.file.id, on: loop)
+            return write(body, withHead: withHead, context)
+        }
         guard !file.isReady(slice) else { return write(slice, withHead: withHead, context) }
         isLoading = true
         let isOver = isOver
@@ -217,6 +223,10 @@ final class FileResponseSender: RoundMember {
                 connection.rounds.bodies.keep(body, of: request.file.id, on: loop)
             }
         }
+        write(body, withHead: withHead, context)
+    }
+
+    private func write(_ body: ByteBuffer, withHead: Bool, _ context: ChannelHandlerContext) {
         written += Int64((withHead ? head.readableBytes : 0) + body.readableBytes)
         if withHead { context.write(connection.wrapOutboundOut(head), promise: nil) }
         let future = context.writeAndFlush(connection.wrapOutboundOut(body))

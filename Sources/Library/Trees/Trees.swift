@@ -101,14 +101,17 @@ public final class Trees: Sendable {
         let (known, epoch) = state.withLock { ($0.cache[name], $0.epoch) }
         if let known { return known }
         guard name.name.utf8.count <= TreePath.limit else { return ([], 0) }
-        let found = try await read { try $0.files(at: name.name, of: name.account, limit: Self.versionLimit) }
+        let found = try await read { try $0.files(from: name.name, of: name.account, limit: Self.versionLimit) }
         state.withLock { state in
             guard state.epoch == epoch, epoch.isMultiple(of: 2) else { return }
             if state.cached >= Self.cacheLimit { (state.cache, state.cached) = ([:], 0) }
-            state.cache[name] = found
-            state.cached += 1 + found.files.count
+            for (path, files) in found.paths {
+                let old = state.cache.updateValue(
+                    (files, found.version), forKey: StableName(account: name.account, name: path))
+                if old == nil { state.cached += 1 + files.count }
+            }
         }
-        return found
+        return (found.paths[name.name] ?? [], found.version)
     }
 
     public func read<Value: Sendable>(_ body: @escaping @Sendable (TreeReader) throws -> Value) async throws -> Value {

@@ -35,6 +35,9 @@ public struct PathClaim: Sendable {
 
 /// Finds the files of trees. It has a connection of its own, so readers never wait for a write. Calls wait for the disk.
 public struct TreeReader: Sendable {
+    /// Programs that copy a folder ask for its paths one after the other.
+    private static let filesAhead = 24
+
     private let path: String
     private let queue: DatabaseQueue
 
@@ -43,15 +46,23 @@ public struct TreeReader: Sendable {
         queue = try database.readingConnection()
     }
 
-    /// The files that are kept for a path, the latest first, and the tree's version at the same moment.
-    public func files(at path: String, of account: String, limit: Int) throws(StorageError) -> (
-        files: [TreeFile], version: Int
+    /// The files that are kept for a path and for some of the next paths, the latest first, and the tree's version at the same moment.
+    /// - Parameter limit: the most files of the first path.
+    public func files(from path: String, of account: String, limit: Int) throws(StorageError) -> (
+        paths: [String: [TreeFile]], version: Int
     ) {
         try read {
-            try (
-                $0.treeFiles("account = ? AND path = ? ORDER BY began DESC LIMIT ?", [account, path, limit]),
-                $0.treeVersion(of: account)
-            )
+            var files = try $0.treeFiles(
+                "account = ? AND path >= ? ORDER BY path LIMIT ?", [account, path, Self.filesAhead])
+            if files.count == Self.filesAhead, let cut = files.last?.path { files.removeAll { $0.path == cut } }
+            if files.isEmpty {
+                files = try $0.treeFiles(
+                    "account = ? AND path = ? ORDER BY began DESC LIMIT ?", [account, path, limit])
+            }
+            files.sort { $0.versions.lowerBound > $1.versions.lowerBound }
+            var paths = Dictionary(grouping: files, by: \.path)
+            paths[path] = paths[path] ?? []
+            return (paths, try $0.treeVersion(of: account))
         }
     }
 
