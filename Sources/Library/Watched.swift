@@ -31,7 +31,7 @@ public final class Watched<Value: Sendable>: Sendable {
         until condition: @escaping @Sendable (Value) -> Bool,
         orAfter timeout: @escaping @Sendable () async throws -> Void
     ) async {
-        guard !condition(value) else { return }
+        guard !state.withLock({ condition($0.value) }) else { return }
         let ((signals, signal), number) = (AsyncStream.makeStream(of: Void.self), UInt64.random(in: 0 ... .max))
         state.withLock {
             if condition($0.value) {

@@ -13,12 +13,16 @@ import Testing
         var date: UInt64 = 0
         var (isUp, isParked, cheatsBrowsers) = (true, false, false)
         var isWalled = false
+        /// Its answer to a request within half a second of the last one.
+        var refusal: MirrorAnswer?
         var requests: [MirrorRequest] = []
 
         func count(_ kinds: MirrorRequest.Kind...) -> Int { requests.count { kinds.contains($0.kind) } }
 
         mutating func answer(_ request: MirrorRequest) -> MirrorAnswer {
+            let isHasty = requests.last.map { request.began - $0.began < .milliseconds(500) } == true
             requests.append(request)
+            if let refusal, isHasty { return refusal }
             guard isUp else { return .silent("nothing listens there") }
             guard let version, !isParked, request.copy != .root else { return .fault(isParked ? .page : .missing) }
             let mark = version + 1000 * date
@@ -200,6 +204,19 @@ import Testing
         #expect(mirrors.all[0].holder.mirror?.copies.lag(at: now)?.paths == ["new.zip"])
         run(seconds: 60)
         #expect(mirrors.all[0].holder.mirror?.copies.lag(at: now) == nil)
+    }
+
+    @Test(arguments: [MirrorAnswer.limited, .busy]) mutating func `are checked and used although they limit requests`(
+        refusal: MirrorAnswer
+    ) {
+        add()
+        servers[0].refusal = refusal
+        for _ in 0..<6 {
+            read()
+            run(seconds: 2)
+        }
+        #expect(read(40) == 40 && trouble == nil)
+        #expect(mirrors.all[0].holder.mirror?.limitedAt != nil)
     }
 
     @Test mutating func `in reserve are not checked while the share is ample`() {

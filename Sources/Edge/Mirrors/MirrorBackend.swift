@@ -37,12 +37,15 @@ public struct MirrorWish: Sendable {
 /// A file at a mirror.
 public struct MirrorLink: Sendable {
     public let offer: Mirrors.Offer
-    public let url: String
+    /// Most links are not followed, so their text is made only when it is needed.
+    private let text: @Sendable () -> String
     public internal(set) var forRouter: RoutingMirror
 
     /// Nil unless the mirror has the file, or is being checked.
-    public init?(_ offer: Mirrors.Offer, at url: String) {
+    public init?(_ offer: Mirrors.Offer, at url: @autoclosure @escaping @Sendable () -> String) {
         guard let forRouter = offer.forRouter else { return nil }
-        (self.offer, self.url, self.forRouter) = (offer, url, forRouter)
+        (self.offer, text, self.forRouter) = (offer, url, forRouter)
     }
+
+    public var url: String { text() }
 }

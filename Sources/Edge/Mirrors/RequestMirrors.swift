@@ -15,8 +15,9 @@ final class RequestMirrors {
 
     init(_ found: [MirrorLink]?, for wish: MirrorWish, _ resource: Resource, _ head: HTTPRequestHead) {
         (self.wish, exist) = (wish, found != nil)
-        links = found?.filter { wish.suits($0, resource, head) } ?? []
-        earlier = wish.isForList ? nil : links.first { $0.offer.version.map(head.continues) == true }
+        let needs = ReaderNeeds(wish, resource, head)
+        links = found?.filter { needs.isMet(by: $0.offer.version) } ?? []
+        earlier = wish.isForList || needs.validator == nil ? nil : links.first { needs.continues($0.offer.version) }
     }
 
     /// Call this if the mirror has not confirmed that it has the file.
@@ -77,45 +78,56 @@ extension MirrorWish {
         isBrowser = head.value(of: "user-agent")?.hasPrefix("Mozilla") == true
         if gate.isLimited { reader = gate.reader.address }
     }
+}
 
-    fileprivate func suits(_ link: MirrorLink, _ resource: Resource, _ head: HTTPRequestHead) -> Bool {
-        if link.offer.version.map(head.continues) == true { return true }
-        // Any other mirror would refuse these readers, or let them begin again.
-        let isAffordable = size * 2 < remaining
-        guard !head.has("if-match"), !head.has("if-unmodified-since"), !head.has("if-range") || !isAffordable else {
-            return false
-        }
-        guard let version = link.offer.version else { return !head.mayHaveCutFile(modified: resource.modified) }
-        if isForList { return version.hasRanges }
+/// What a request demands of a mirror.
+private struct ReaderNeeds {
+    /// Names the version of which the reader has a part.
+    let validator: String?
+    /// The date of the file that the reader has.
+    private let known: Int64?
+    /// Set if a mirror's date has to be this one, or must not be later than this one.
+    private let (sameDate, latestDate): (Int64??, Int64?)
+    private let (isResuming, mayHaveCutFile, isForList, wantsRange, isScript): (Bool, Bool, Bool, Bool, Bool)
+
+    init(_ wish: MirrorWish, _ resource: Resource, _ head: HTTPRequestHead) {
+        let (isAffordable, condition) = (
+            wish.size * 2 < wish.remaining, head.value(of: "if-match") ?? head.value(of: "if-unmodified-since")
+        )
+        validator = condition ?? head.value(of: "if-range")
+        isResuming = condition != nil || validator != nil && isAffordable
+        (mayHaveCutFile, isForList) = (head.mayHaveCutFile(modified: resource.modified), wish.isForList)
         // Such a program would keep the mirror's date, and so copy the file again each time.
-        if head.isSyncing(resource.link), version.modified != resource.modified, isAffordable {
-            return false
-        }
+        sameDate = head.isSyncing(resource.link) && isAffordable ? .some(resource.modified) : nil
         // A file that keeps a future date would hide the next version.
-        let isAhead = version.modified ?? .min > resource.foundAt.milliseconds / 1000
-        if isAhead, head.traits.contains(.keepsDates) || head.traits.contains(.mayKeepDates) && isAffordable {
-            return false
-        }
+        let keepsDates = head.traits.contains(.keepsDates) || head.traits.contains(.mayKeepDates) && isAffordable
+        latestDate = keepsDates ? resource.foundAt.milliseconds / 1000 : nil
+        known = head.value(of: "if-modified-since").flatMap(HTTPDate.second)
+        wantsRange = head.has("range")
+        isScript = head.has("origin") || head.value(of: "sec-fetch-mode") == "cors" && head.has("sec-fetch-site")
+    }
+
+    /// - Parameter version: nil while the mirror is being checked.
+    func isMet(by version: MirrorVersion?) -> Bool {
+        if continues(version) { return true }
+        // Any other mirror would refuse these readers, or let them begin again.
+        guard !isResuming else { return false }
+        guard let version else { return !mayHaveCutFile }
+        if isForList { return version.hasRanges }
         // If the mirror's date were earlier, it would tell the reader to keep an outdated file.
-        if let known = head.value(of: "if-modified-since").flatMap(HTTPDate.second), version.modified ?? .max < known {
-            return false
-        }
-        let isScript = head.has("origin") || head.value(of: "sec-fetch-mode") == "cors" && head.has("sec-fetch-site")
-        return (version.hasRanges || !head.has("range")) && (version.isShared || !isScript)
+        return sameDate.map { $0 == version.modified } != false && version.modified ?? .min <= latestDate ?? .max
+            && version.modified ?? .max >= known ?? .min && (version.hasRanges || !wantsRange)
+            && (version.isShared || !isScript)
+    }
+
+    /// Whether the reader resumes a download that it has begun from this version at a mirror.
+    func continues(_ version: MirrorVersion?) -> Bool {
+        guard let validator, let version, version.hasRanges else { return false }
+        return validator == version.tag || version.modified != nil && HTTPDate.second(in: validator) == version.modified
     }
 }
 
 extension HTTPRequestHead {
     /// Whether the reader wants a page from which to pick a holder.
     public var asksForHolders: Bool { queryValue("mirrorlist") != nil && !isSignedByNode }
-
-    /// Whether the reader resumes a download that it has begun from this version at a mirror.
-    fileprivate func continues(_ version: MirrorVersion) -> Bool {
-        guard version.hasRanges,
-            let validator = value(of: "if-match") ?? value(of: "if-unmodified-since") ?? value(of: "if-range")
-        else {
-            return false
-        }
-        return validator == version.tag || version.modified != nil && HTTPDate.second(in: validator) == version.modified
-    }
 }

@@ -205,7 +205,7 @@ extension Connection {
 
     /// The request is then answered anew.
     private func findMirrors(for wish: MirrorWish, _ resource: Resource, _ outcome: LookUpOutcome?) {
-        ask { [backend = services.mirrors] in
+        ask(isOftenAtHand: true) { [backend = services.mirrors] in
             await backend?.links(for: wish)
         } then: { connection, links in
             let mirrors = RequestMirrors(links, for: wish, resource, connection.head)

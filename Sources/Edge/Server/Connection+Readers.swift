@@ -126,7 +126,7 @@ extension Connection {
 
     /// A mirror sends no reader back, so it is asked first. If it fails, another holder is chosen.
     func redirect(_ request: FileRequest, to link: MirrorLink, for wish: MirrorWish) {
-        ask { [backend = services.mirrors] in
+        ask(isOftenAtHand: true) { [backend = services.mirrors] in
             await backend?.admit(wish, to: link) == true
         } then: { connection, isAdmitted in
             guard !isAdmitted else { return connection.send(request, to: link) }

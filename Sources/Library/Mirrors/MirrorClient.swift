@@ -74,7 +74,8 @@ public struct MirrorClient: Sendable {
             {
                 return first.answer
             }
-            let second = try await probe(copy, after: seen, by: web).answer
+            let (second, status) = try await probe(copy, after: seen, by: web)
+            guard status != 503 else { return .busy }
             guard case .found(var version, _) = second else { return second }
             version.isWalled = true
             return .found(version)
@@ -116,7 +117,7 @@ public struct MirrorClient: Sendable {
                     return received.count <= copy.length.bytes
                 }
             }
-            guard answer.status != 429 else { return .limited }
+            guard answer.status != 429, answer.status != 503 else { return answer.status == 429 ? .limited : .busy }
             if let fault = fault(in: answer, for: copy) { return .fault(fault) }
             return try received.withLock { received in
                 if let failure = answer.failure, received.count <= copy.length.bytes { throw failure }
@@ -135,6 +136,7 @@ public struct MirrorClient: Sendable {
             for proof in proofs {
                 let (answer, bytes) = try await read(
                     PieceGeometry(length: copy.length).bytes(ofBlock: proof.block), of: copy, by: web)
+                guard answer.status != 503 else { return .busy }
                 if let fault = fault(in: answer, for: copy) { return .fault(fault) }
                 guard let bytes else { return .inconclusive }
                 guard proof.matches(bytes) else { return .fault(.different(mark: version.mark)) }

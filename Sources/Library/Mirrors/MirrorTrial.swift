@@ -39,7 +39,7 @@ public struct MirrorTrial: Sendable {
                 throw AdminError(.failed, "\(mirror.url) was not added, since it \(reason).")
             case .fault(.unaffordable):
                 throw AdminError(.conflict, "This node has no allowance left for trying a mirror.")
-            case .fault(.missing), .fault(.page), .fault(.different), .found, .limited, .inconclusive: break
+            case .fault(.missing), .fault(.page), .fault(.different), .found, .limited, .busy, .inconclusive: break
             }
         }
     }
@@ -100,7 +100,7 @@ public struct MirrorTrial: Sendable {
         guard let (copy, answer) = results.first(where: { if case .found = $0.answer { false } else { true } }) else {
             return tried + ". Each file is checked before its first reader is sent there."
         }
-        guard answer != .limited else { return tried + ", and has refused further requests for now." }
+        guard answer != .limited, answer != .busy else { return tried + ", and has refused further requests for now." }
         let lack = answer == .fault(.different(mark: nil)) ? "has another length" : "cannot be had"
         return tried + "; \(mirror.url(of: copy.path)) \(lack). "
             + (versions.isEmpty

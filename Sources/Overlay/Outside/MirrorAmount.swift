@@ -17,8 +17,8 @@ public struct MirrorAmount: Sendable {
     public var remaining: ByteCount { limit.map { isUnknown ? .zero : max(.zero, $0 - used) } ?? Self.plenty }
 
     /// A redirect costs its reader nothing, so a script in a loop would use up the amount within seconds.
-    func hasHadItsPart(_ reader: UInt64?, ofFileWith length: ByteCount) -> Bool {
-        reader.flatMap { byReader.values[$0] }.map { $0 >= max(share / 10, length * 3) } == true
+    func suffices(for reader: UInt64?, ofFileWith length: ByteCount) -> Bool {
+        remaining >= length && reader.flatMap { byReader.values[$0] } ?? .zero < max(share / 10, length * 3)
     }
 
     /// Returns false, and counts nothing, if less is left.

@@ -31,6 +31,14 @@ public struct MirrorCopies: Sendable {
         var missed = 0
 
         var isRight: Bool { fault == nil && seen.map { marks.contains($0.mark) } == true }
+
+        /// Counts a reader, and says whether a probe should follow.
+        mutating func isDue(after read: Mirrors.Read, least: ByteCount, at now: Instant) -> Bool {
+            (demand, readAt, since) = (min(demand + read.size, .max / 2), now, max(since, read.since))
+            doubtedBefore = max(doubtedBefore, read.doubtedBefore)
+            return !isRight && !isWanted && (demand >= least || !marks.isEmpty && seen == nil)
+                && probePause.isOver(at: now)
+        }
     }
 
     /// Beyond this, the quarter that was read longest ago is forgotten.
@@ -101,21 +109,17 @@ public struct MirrorCopies: Sendable {
     mutating func restore(_ marks: [UInt64], of copy: MirrorCopy) { entries[copy, default: Entry()].marks = marks }
 
     /// - Parameter least: the demand from which the file is worth a check.
-    mutating func read(_ copy: MirrorCopy, as read: Mirrors.Read, least: ByteCount, at now: Instant) {
-        if entries[copy] == nil, entries.count >= Self.limit {
+    /// - Returns: whether it is probed now.
+    mutating func read(_ copy: MirrorCopy, as read: Mirrors.Read, least: ByteCount, at now: Instant) -> Bool {
+        if entries.count >= Self.limit, entries[copy] == nil {
             for (old, _) in ordered({ _ in true }).suffix(Self.limit / 4) { entries[old] = nil }
         }
-        var entry = entries[copy] ?? Entry()
-        (entry.demand, entry.readAt, entry.since) = (
-            min(entry.demand + read.size, .max / 2), now, max(entry.since, read.since)
-        )
-        entry.doubtedBefore = max(entry.doubtedBefore, read.doubtedBefore)
-        entries[copy] = entry
-        guard !entry.isRight, !entry.isWanted, entry.demand >= least || !entry.marks.isEmpty && entry.seen == nil,
-            entry.probePause.isOver(at: now), !isChecking(copy)
-        else { return }
+        guard entries[copy, default: Entry()].isDue(after: read, least: least, at: now), !isChecking(copy) else {
+            return false
+        }
         entries[copy]?.wantedAt = now
         probe(copy, isWanted: true)
+        return entries[copy]?.isWanted == true
     }
 
     mutating func probe(_ copy: MirrorCopy, isWanted: Bool) {
@@ -224,7 +228,7 @@ public struct MirrorCopies: Sendable {
             if fault.isAbsence, entry.fault == nil, !entry.marks.isEmpty { lostInARow += 1 }
             entry.fault = fault
             entry.probedAt = probe.began
-        case .silent, .limited, .inconclusive: break
+        case .silent, .limited, .busy, .inconclusive: break
         }
     }
 
@@ -237,7 +241,7 @@ public struct MirrorCopies: Sendable {
         case .fault(.unaffordable):
             entry.fault = .unaffordable
             entry.checks.giveBack(Self.checkRate)
-        case .limited: entry.checks.giveBack(Self.checkRate)
+        case .limited, .busy: entry.checks.giveBack(Self.checkRate)
         case .fault(let fault):
             (entry.fault, entry.marks) = (fault, [])
             if case .different = fault { entry.doubtedBefore = .max }

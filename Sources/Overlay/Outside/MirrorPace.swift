@@ -7,6 +7,8 @@ struct MirrorPace: Sendable {
     /// Beyond the rate, a probe counts for so long.
     private static let validity = (usual: Duration.seconds(1), limited: Duration.seconds(60))
     private static let limitMemory = Duration.seconds(86_400)
+    /// Between the requests to a mirror that limits them.
+    private static let spacing = Duration.seconds(1)
     /// It is slow if so many answers in a row take so long.
     private static let slow = (count: 3, time: Duration.seconds(1))
 
@@ -15,6 +17,8 @@ struct MirrorPace: Sendable {
     private var answerTimes: [Duration] = []
     /// When it has last said that this node asks too often.
     var limitedAt: Instant?
+    /// When the last request began, and the last one that followed another closely.
+    private var (askedAt, hastyAt) = (Instant?.none, Instant?.none)
 
     /// Nil unless it is slow.
     var slowness: Duration? {
@@ -28,11 +32,24 @@ struct MirrorPace: Sendable {
 
     mutating func note(answerTime: Duration) { answerTimes = answerTimes.suffix(Self.slow.count - 1) + [answerTime] }
 
+    func mayAsk(at now: Instant) -> Bool { !isLimited(at: now) || !isHasty(at: now) }
+
+    mutating func noteRequest(at now: Instant) { (hastyAt, askedAt) = (isHasty(at: now) ? now : hastyAt, now) }
+
+    /// A mirror that is busy although this node has left it time will refuse readers too.
+    func meaning(of answer: MirrorAnswer, to request: MirrorRequest) -> MirrorAnswer {
+        guard answer == .busy else { return answer }
+        return hastyAt.map { $0 >= request.began } == true ? .limited : .fault(.refused("answers with the status 503"))
+    }
+
+    private func isHasty(at now: Instant) -> Bool { askedAt.map { now - $0 < Self.spacing } == true }
+
+    private func isLimited(at now: Instant) -> Bool { limitedAt.map { now - $0 < Self.limitMemory } == true }
+
     /// The time from which a probe counts for a reader who comes now.
     mutating func earliestProbe(at now: Instant) -> Instant {
-        guard !probes.spend(Self.rate, at: now) else { return now }
-        let isLimited = limitedAt.map { now - $0 < Self.limitMemory } == true
-        return now - (isLimited ? Self.validity.limited : Self.validity.usual)
+        guard !mayAsk(at: now) || !probes.spend(Self.rate, at: now) else { return now }
+        return now - (isLimited(at: now) ? Self.validity.limited : Self.validity.usual)
     }
 
     /// Whether a probe counts for a reader who has come at `since`; nil if the next one has to tell.

@@ -82,6 +82,8 @@ public enum MirrorAnswer: Equatable, Sendable {
     case silent(String)
     /// This node has asked too often.
     case limited
+    /// The status 503, which nginx gives for that too.
+    case busy
     /// It says nothing of the mirror.
     case inconclusive
 }

@@ -3,7 +3,7 @@ public import Routing
 
 /// All mirrors that a node uses: which of them check a file when it is read, and which are offered to the router.
 ///
-/// For each reader, the caller calls `note`, lets the reader wait while `isWorthWaiting`, and gives the `offers` to the router. If that
+/// For each reader, the caller calls `note`, lets the reader wait while `isWorthWaiting`, and gives the offers to the router. If that
 /// chooses a mirror, `OutsideHolder.confirm` and `admit` follow.
 public struct Mirrors: Sendable {
     public struct Entry: Sendable {
@@ -22,22 +22,15 @@ public struct Mirrors: Sendable {
             (self.holder, self.folder, self.publisher, self.isReserve) = (holder, folder, publisher, isReserve)
         }
 
-        fileprivate func copy(for read: Read) -> MirrorCopy? {
-            guard publisher == read.publisher, read.path.utf8.starts(with: folder.utf8) else { return nil }
-            let rest = String(decoding: read.path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
-            return MirrorCopy(read.file, of: read.length, at: rest)
-        }
-
         fileprivate func isMeant(for read: Read) -> Bool {
             !isPaused && (only.isEmpty ? !except.contains(read.country) : only.contains(read.country))
         }
 
-        fileprivate func miss(of read: Read, for copy: MirrorCopy) -> MirrorMiss? {
-            guard let mirror = holder.mirror else { return nil }
-            if mirror.silence != nil { return .silent }
+        fileprivate func miss(of read: Read, in state: MirrorCopies.State) -> MirrorMiss? {
+            if holder.mirror?.silence != nil { return .silent }
             if read.isSecure, !hasHTTPS { return .https }
-            if read.family == .v6, !mirror.families.contains(.v6) { return .ipv6 }
-            switch mirror.copies.state(of: copy) {
+            if read.family == .v6, holder.mirror?.families.contains(.v6) == false { return .ipv6 }
+            switch state {
             case .faulty(.missing), .faulty(.page): return .lacking
             case .faulty(.different): return .different
             case .right(let version) where read.isBrowser && !version.suitsBrowsers: return .browser
@@ -46,10 +39,24 @@ public struct Mirrors: Sendable {
             }
         }
 
-        fileprivate func kilometres(to read: Read) -> Double? {
-            read.place.flatMap { holder.mirror?.place?.distance(to: $0) }
+        fileprivate func offer(of copy: Copy, for read: Read, at now: Instant) -> Offer? {
+            let isLate = holder.isLate(at: now)
+            guard holder.report != nil, isMeant(for: read), !isLate || read.isScarce && !read.isForList,
+                hasHTTPS || !read.isSecure, takesReferrers || !read.hasReferrer,
+                !read.isForList || !isReserve && holder.mirror?.amount.limit == nil,
+                holder.mirror?.amount.suffices(for: read.reader, ofFileWith: read.length) == true
+            else { return nil }
+            if read.isBrowser, case .right(let version) = copy.state, !version.suitsBrowsers { return nil }
+            let kilometres = read.place.flatMap { holder.mirror?.place?.distance(to: $0) }
+            return Offer(
+                id: holder.id, copy: copy.copy, state: copy.state,
+                isReserve: isReserve || isLate || holder.mirror?.slowness != nil, index: copy.index,
+                zone: kilometres.map { Int($0 / Mirrors.zoneKilometres) } ?? Mirrors.unknownZone)
         }
     }
+
+    /// The file of a `Read` at the mirror with this position.
+    fileprivate typealias Copy = (index: Int, copy: MirrorCopy, state: MirrorCopies.State)
 
     /// A request for a public file.
     public struct Read: Sendable {
@@ -88,14 +95,18 @@ public struct Mirrors: Sendable {
         public let state: MirrorCopies.State
         /// Also true while it is slow to answer.
         public let isReserve: Bool
+        fileprivate let index: Int
         /// The distance from the reader, in steps within which mirrors count as equally near.
         fileprivate let zone: Int
 
         public var version: MirrorVersion? { if case .right(let version) = state { version } else { nil } }
         /// Nil unless the mirror has the file, or is being checked.
         public var forRouter: RoutingMirror? {
-            version != nil || state == .checking
-                ? RoutingMirror(id, isChecked: version != nil, isReserve: isReserve) : nil
+            switch state {
+            case .right: RoutingMirror(id, isChecked: true, isReserve: isReserve)
+            case .checking: RoutingMirror(id, isChecked: false, isReserve: isReserve)
+            case .unchecked, .faulty: nil
+            }
         }
     }
 
@@ -107,74 +118,81 @@ public struct Mirrors: Sendable {
 
     public init() {}
 
-    public subscript(id: NodeID) -> OutsideHolder? { all.first { $0.holder.id == id }?.holder }
+    public subscript(id: NodeID) -> OutsideHolder? { index(of: id).map { all[$0].holder } }
 
     @discardableResult
     public mutating func change<Value>(_ id: NodeID, _ body: (inout OutsideHolder) -> Value) -> Value? {
-        all.firstIndex { $0.holder.id == id }.map { body(&all[$0].holder) }
+        index(of: id).map { body(&all[$0].holder) }
     }
 
     /// A check costs a mirror as much as a reader does, so each download has one further mirror checked, the nearest first. If that
     /// lacks the file, another call with a size of zero tries the next.
-    public mutating func note(_ read: Read, at now: Instant) {
-        for index in all.indices where read.size > .zero && !read.isForList && all[index].isMeant(for: read) {
-            guard let copy = all[index].copy(for: read), let miss = all[index].miss(of: read, for: copy) else {
-                continue
-            }
+    /// - Returns: the `offers` from now on, and whether a mirror has a new request.
+    @discardableResult
+    public mutating func note(_ read: Read, at now: Instant) -> (offers: [Offer], hasRequest: Bool) {
+        let copies = copies(for: read)
+        for (index, copy, state) in copies where read.size > .zero && !read.isForList && all[index].isMeant(for: read) {
+            guard let miss = all[index].miss(of: read, in: state) else { continue }
             all[index].holder.mirror?.missed[miss, default: 0] += 1
             if miss == .lacking { all[index].holder.mirror?.copies.noteMiss(of: copy) }
         }
-        let offers = offers(for: read, at: now)
-        var holders = Int64(offers.count { $0.forRouter != nil && !$0.isReserve })
+        let offers = copies.compactMap { all[$0.index].offer(of: $0, for: read, at: now) }
+        var (holders, hasRequest) = (Int64(offers.count { $0.forRouter != nil && !$0.isReserve }), false)
         // Each file begins at another mirror.
-        func rank(_ offer: Offer) -> (Int, Int, UInt64) {
-            (offer.isReserve ? 1 : 0, offer.zone, SeededGenerator.mix(offer.id.short.word ^ read.file.bytes.words.0))
+        let ranks = offers.map {
+            ($0.isReserve ? 1 : 0, $0.zone, SeededGenerator.mix($0.id.short.word ^ read.file.bytes.words.0))
         }
-        for offer in offers.sorted(by: { rank($0) < rank($1) }) {
-            if offer.isReserve, holders > 0 || !read.isScarce && read.remaining - read.length > read.share / 2 {
+        for place in ranks.indices.sorted(by: { ranks[$0] < ranks[$1] }) {
+            let (index, copy) = (offers[place].index, offers[place].copy)
+            if offers[place].isReserve, holders > 0 || !read.isScarce && read.remaining - read.length > read.share / 2 {
                 continue
             }
             let least =
                 read.length * (read.isForList ? holders / 4 : holders)
                 + (read.isScarce ? ByteCount(1) : read.length / 4)
-            change(offer.id) { holder in
-                let isAffordable = holder.mirror?.amount.remaining ?? .zero >= read.length * 2
-                holder.mirror?.copies.read(
-                    offer.copy, as: read, least: isAffordable ? least : .max, at: now)
-                holder.mirror?.read = offer.copy
-                if offer.state == .unchecked, holder.mirror?.copies.state(of: offer.copy) == .checking { holders += 1 }
-            }
+            let isAffordable = all[index].holder.mirror?.amount.remaining ?? .zero >= read.length * 2
+            all[index].holder.mirror?.read = copy
+            guard
+                all[index].holder.mirror?.copies.read(copy, as: read, least: isAffordable ? least : .max, at: now)
+                    == true
+            else { continue }
+            hasRequest = true
+            if offers[place].state == .unchecked { holders += 1 }
         }
+        return (hasRequest ? self.offers(for: read, at: now) : offers, hasRequest)
     }
 
     /// The mirrors of the file that answer, with what is known of their copies.
     public func offers(for read: Read, at now: Instant) -> [Offer] {
-        all.compactMap { entry in
-            guard let copy = entry.copy(for: read), let mirror = entry.holder.mirror, entry.holder.report != nil,
-                entry.isMeant(for: read), case let isLate = entry.holder.isLate(at: now),
-                !isLate || read.isScarce && !read.isForList,
-                entry.hasHTTPS || !read.isSecure, entry.takesReferrers || !read.hasReferrer,
-                !read.isForList || !entry.isReserve && mirror.amount.limit == nil,
-                mirror.amount.remaining >= read.length,
-                !mirror.amount.hasHadItsPart(read.reader, ofFileWith: read.length)
-            else { return nil }
-            let offer = Offer(
-                id: entry.holder.id, copy: copy, state: mirror.copies.state(of: copy),
-                isReserve: entry.isReserve || isLate || mirror.slowness != nil,
-                zone: entry.kilometres(to: read).map { Int($0 / Self.zoneKilometres) } ?? Self.unknownZone)
-            return read.isBrowser && offer.version?.suitsBrowsers == false ? nil : offer
-        }
+        copies(for: read).compactMap { all[$0.index].offer(of: $0, for: read, at: now) }
     }
 
     /// All mirrors of the file, whether or not they get readers.
     public func states(for read: Read) -> [(id: NodeID, copy: MirrorCopy, state: MirrorCopies.State)] {
-        all.compactMap { entry in
-            entry.copy(for: read).map { (entry.holder.id, $0, entry.holder.mirror?.copies.state(of: $0) ?? .unchecked) }
+        copies(for: read).map { (all[$0.index].holder.id, $0.copy, $0.state) }
+    }
+
+    private func index(of id: NodeID) -> Int? { all.indices.first { all[$0].holder.id == id } }
+
+    private func copies(for read: Read) -> [Copy] {
+        // Most mirrors have the same folder.
+        var (folder, copy) = ("", MirrorCopy?.none)
+        return all.indices.compactMap { index in
+            guard all[index].publisher == read.publisher else { return nil }
+            if all[index].folder != folder {
+                folder = all[index].folder
+                let rest = String(decoding: read.path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
+                copy = read.path.utf8.starts(with: folder.utf8) ? MirrorCopy(read.file, of: read.length, at: rest) : nil
+            }
+            return copy.map { (index, $0, all[index].holder.mirror?.copies.state(of: $0) ?? .unchecked) }
         }
     }
 
-    public func isWorthWaiting(_ read: Read, at now: Instant) -> Bool {
-        let offers = offers(for: read, at: now).filter { !$0.isReserve || read.isScarce }
+    /// - Parameter offers: those of this moment, if the caller has them.
+    public func isWorthWaiting(_ read: Read, among offers: [Offer]? = nil, at now: Instant) -> Bool {
+        let known = offers ?? self.offers(for: read, at: now)
+        guard known.contains(where: { $0.forRouter?.isChecked == false }) else { return false }
+        let offers = known.filter { !$0.isReserve || read.isScarce }
         // A copy on the reader's own continent is worth the wait, even if a distant one is ready.
         let ready = offers.filter { $0.version != nil }.map(\.zone).min() ?? .max
         return offers.contains { offer in

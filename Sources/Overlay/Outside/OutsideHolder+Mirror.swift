@@ -107,8 +107,12 @@ extension OutsideHolder {
             contactDue = now + (isWell ? Self.idlePause : retryPause(at: now))
             mirror?.copies.lookAround(isSilent: isSilent, at: now)
         }
+        guard mirror?.pace.mayAsk(at: now) == true else { return nil }
         while let request = mirror?.copies.next(at: now) ?? nextAudit(at: now) ?? nextSample(at: now) {
-            if mirror?.amount.take(request.size) == true { return request }
+            if mirror?.amount.take(request.size) == true {
+                mirror?.pace.noteRequest(at: now)
+                return request
+            }
             end(request, with: .inconclusive, at: now)
         }
         return nil
@@ -137,11 +141,11 @@ extension OutsideHolder {
     }
 
     mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) {
-        let wasSlow = mirror?.slowness != nil
+        let (wasSlow, answer) = (mirror?.slowness != nil, mirror?.pace.meaning(of: answer, to: request) ?? answer)
         switch answer {
         case .found, .fault: if request.kind == .probe { mirror?.pace.note(answerTime: now - request.began) }
         case .limited: mirror?.pace.limitedAt = now
-        case .silent, .inconclusive: break
+        case .silent, .busy, .inconclusive: break
         }
         if mirror?.copies.end(request, with: answer, at: now) == true || !wasSlow && mirror?.slowness != nil {
             (changedAt, contactDue) = (now, min(contactDue, now + .seconds(2)))
@@ -156,7 +160,7 @@ extension OutsideHolder {
         switch answer {
         case .inconclusive: break
         case .fault(.unaffordable): mirror?.amount.giveBack(request.size)
-        case .found, .fault, .limited:
+        case .found, .fault, .limited, .busy:
             (report, heardAt) = (mirror?.report, now)
             mirror?.silence = nil
         case .silent(let reason):

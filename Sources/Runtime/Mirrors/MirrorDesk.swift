@@ -44,20 +44,22 @@ final class MirrorDesk: MirrorBackend {
     func links(for wish: MirrorWish) async -> [MirrorLink]? {
         guard var read = await read(for: wish), read.length > PathFile.smallLimit || read.isScarce else { return nil }
         let end = roster.now + (wish.size > .zero ? Mirrors.timeout(for: read) : .zero)
+        var links: [MirrorLink] = []
         while true {
-            let isWaiting = roster.state.withLock { state in
-                state.machines.note(read, at: roster.now)
-                return state.machines.isWorthWaiting(read, at: roster.now)
+            let (isWaiting, hasRequest) = roster.state.withLock { state in
+                let (offers, hasRequest) = state.machines.note(read, at: roster.now)
+                links = state.links(to: offers)
+                return (state.machines.isWorthWaiting(read, among: offers, at: roster.now), hasRequest)
             }
-            roster.worker.wake()
+            if hasRequest { roster.worker.wake() }
             guard isWaiting, roster.now < end else { break }
             read.size = .zero
             await roster.state.wait(atMost: min(end - roster.now, .seconds(1))) { [read, roster] in
                 !$0.machines.isWorthWaiting(read, at: roster.now)
             }
         }
-        guard wish.isForList else { return links(for: read) }
-        return await withTaskGroup(of: MirrorLink?.self) { [links = links(for: read)] group in
+        guard wish.isForList else { return links }
+        return await withTaskGroup(of: MirrorLink?.self) { [links] group in
             for link in links { group.addTask { await self.confirm(link.offer, for: wish) ? link : nil } }
             return await group.reduce(into: []) { if let link = $1 { $0.append(link) } }
         }
@@ -65,17 +67,24 @@ final class MirrorDesk: MirrorBackend {
 
     func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool {
         let offer = link.offer
-        guard await confirm(offer, for: wish),
-            roster.change(offer.id, { $0.admit(wish.reader, for: wish.size, of: offer.copy) }) == true
-        else { return false }
+        guard await confirm(offer, for: wish) else { return false }
+        let admit = { (holder: inout OutsideHolder) in holder.admit(wish.reader, for: wish.size, of: offer.copy) }
+        // Without an amount, the router learns nothing from this.
+        let unlimited = roster.state.withLock {
+            $0.settings[offer.id]?.amount == nil ? $0.machines.change(offer.id, admit) : nil
+        }
+        guard unlimited == nil, roster.change(offer.id, admit) == true else { return unlimited == true }
         return await roster.secureAmount(of: offer.id)
     }
 
     func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)? {
+        let paths =
+            wish.path.map { [TreePath.composed(TreePath.segments(of: $0.text))] } ?? knownPaths(of: wish.file.id)
         guard let client = wish.client, wish.file.publisher == roster.own,
             let id = roster.state.withLock({ state in
                 state.settings.first { id, mirror in
-                    mirror.key != nil && mirror.key == wish.key || state.addresses[id]?.contains(client) == true
+                    (mirror.key != nil && mirror.key == wish.key || state.addresses[id]?.contains(client) == true)
+                        && paths?.contains(where: mirror.covers) == true
                 }?.key
             })
         else { return nil }
@@ -97,11 +106,7 @@ final class MirrorDesk: MirrorBackend {
 
     /// Without any request to a mirror.
     func links(for read: Mirrors.Read) -> [MirrorLink] {
-        roster.state.withLock { state in
-            state.machines.offers(for: read, at: roster.now).compactMap { offer in
-                state.settings[offer.id].flatMap { MirrorLink(offer, at: $0.url(of: offer.copy.path)) }
-            }
-        }
+        roster.state.withLock { $0.links(to: $0.machines.offers(for: read, at: roster.now)) }
     }
 
     /// Nil if the file has no mirror, or must not come from one.
@@ -109,7 +114,9 @@ final class MirrorDesk: MirrorBackend {
         let file = wish.file
         guard !file.id.isPrivate, file.permittedServers == .network, !budgets.isLimited(file.id),
             let path = await path(for: wish),
-            Library.suitsMirrors(path, length: file.length), Library.suitsMirrors(file.name, length: file.length)
+            Library.suitsMirrors(path, length: file.length),
+            path.utf8.reversed().starts(with: ("/" + file.name).utf8.reversed())
+                || Library.suitsMirrors(file.name, length: file.length)
         else { return nil }
         if file.publisher == roster.own {
             guard library.isMirrored(path), library.mayMirror(file.id, of: file.length, at: path) else { return nil }
@@ -137,22 +144,27 @@ final class MirrorDesk: MirrorBackend {
     func forgetPaths() { paths.withLock { $0 = [:] } }
 
     private func confirm(_ offer: Mirrors.Offer, for wish: MirrorWish) async -> Bool {
-        guard
-            let (since, patience) = roster.change(
-                offer.id, { ($0.confirm(offer.copy, at: roster.now), $0.probePatience) })
-        else { return false }
-        let result = { @Sendable (state: MirrorRoster.State) in
-            state.machines[offer.id]?.isConfirmed(offer.copy, since: since)
-        }
-        // The router has chosen it although it is late or slow, so the reader has nowhere else to go.
-        let isLast = offer.isReserve && wish.remaining < wish.size
-        await roster.state.wait(atMost: isLast ? OutsideHolder.longestProbe : patience) { result($0) != nil }
-        return roster.state.withLock { state in
-            guard result(state) == true,
-                case .right(let version) = state.machines[offer.id]?.mirror?.copies.state(of: offer.copy)
-            else { return false }
+        let result = { @Sendable (holder: OutsideHolder?, since: Instant) -> Bool? in
+            guard let isConfirmed = holder?.isConfirmed(offer.copy, since: since) else { return nil }
+            guard isConfirmed, case .right(let version) = holder?.mirror?.copies.state(of: offer.copy) else {
+                return false
+            }
             return version.suitsBrowsers || !wish.isBrowser
         }
+        let begun = roster.state.withLock { state in
+            state.machines.change(offer.id) { holder in
+                let since = holder.confirm(offer.copy, at: roster.now)
+                return (since: since, patience: holder.probePatience, result: result(holder, since))
+            }
+        }
+        guard let begun, begun.result == nil else { return begun?.result == true }
+        roster.worker.wake()
+        // The router has chosen it although it is late or slow, so the reader has nowhere else to go.
+        let isLast = offer.isReserve && wish.remaining < wish.size
+        await roster.state.wait(atMost: isLast ? OutsideHolder.longestProbe : begun.patience) {
+            result($0.machines[offer.id], begun.since) != nil
+        }
+        return roster.state.withLock { result($0.machines[offer.id], begun.since) == true }
     }
 
     private func path(for wish: MirrorWish) async -> String? {
@@ -171,5 +183,14 @@ final class MirrorDesk: MirrorBackend {
 
     private func knownPaths(of file: FileID) -> [String]? {
         paths.withLock { $0[file] }.flatMap { roster.now < $0.until ? $0.found : nil }
+    }
+}
+
+extension MirrorRoster.State {
+    fileprivate func links(to offers: [Mirrors.Offer]) -> [MirrorLink] {
+        offers.compactMap { offer in
+            guard let base = settings[offer.id]?.url, case let path = offer.copy.path else { return nil }
+            return MirrorLink(offer, at: base + TreePath.encoded(path))
+        }
     }
 }

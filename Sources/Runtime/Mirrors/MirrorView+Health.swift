@@ -79,8 +79,8 @@ extension MirrorView {
         }
         if let time = known.limitedAt, now - time < limitMemory {
             sentences.append(
-                "limits requests, and has refused some checks with the status 429, so this node asks it less often. Its "
-                    + "operator can exempt this node's address.")
+                "limits requests, and has refused some checks with the status 429 or 503, so this node asks it less often. "
+                    + "Its operator can exempt this node's address.")
         }
         return sentences
     }
