@@ -111,6 +111,17 @@ import Transport
         #expect(await world.paths.isOpen(Self.key) == stays)
     }
 
+    @Test func `closes a source whose site hides the lines from the node, until they appear`() async throws {
+        #expect(try await world.read("a.zip") == id && world.posted == [Self.key: id])
+        reload("blog.example", as: nil)
+        #expect(try await !isTaken(from: "91.1.1.1"))
+        #expect(await !world.paths.isOpen(Self.key) && world.posted == [:])
+        #expect(await world.paths.problem?.contains("/.potluck") == true)
+        reload("blog.example", as: "1")
+        try await publish()
+        #expect(await world.paths.problem == nil)
+    }
+
     @Test func `ends it soon after a reload`() async throws {
         try await publish()
         await world.maintain(after: .seconds(20))

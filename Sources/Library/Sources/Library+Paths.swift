@@ -81,7 +81,7 @@ extension Library: PathBackend {
         wish.seenAtSite = request.head.value(of: "potluck-seen")
         // Apache with the lines of version 0.5.0 asks no question first. Requests for the node's name have another host.
         if claim == "1", request.head.hostName == "127.0.0.1" { await paths.noteOutdatedLines() }
-        guard await paths.admits(wish) else { throw HTTPError.notFound }
+        guard await paths.admits(wish, from: request.client) else { throw HTTPError.notFound }
         let isPlaylist = source.streamPart(at: wish.key) == .playlist
         guard !isPlaylist || !mustBePosted, var file = try await paths.file(for: wish) else { return nil }
         if isPlaylist, wish.wantsBytes { await paths.note(viewer: request.client, of: file, at: wish.key) }

@@ -19,7 +19,7 @@ extension Library {
     public func check(_ request: SiteCheckRequest) async throws -> SiteCheckView {
         guard let source = sources.settings[request.source] else { throw Self.unknownSource(request.source) }
         let paths = try await sources.paths(of: request.source)
-        let known = await paths.site.map { $0.host + $0.folder + "/" } ?? source.url
+        let known = await paths.site.flatMap { $0 == .hidden ? nil : $0.host + $0.folder + "/" } ?? source.url
         guard let url = (request.link ?? known).flatMap({ URL(string: $0) }), ["http", "https"].contains(url.scheme),
             url.host() != nil, url.query() == nil
         else {
@@ -40,9 +40,9 @@ extension Library {
         }
         var view = SiteCheckView()
         for (link, key) in samples {
-            let (status, local, needsMember) = await tryHere(link, key, of: paths)
+            let (plain, local, needsMember) = await tryHere(link, key, of: paths)
             var verdict = local
-            if !local.isFault, let outside = await tryOutside(link, key, statusHere: status, of: paths) {
+            if !local.isFault, let outside = await tryOutside(link, key, here: plain, of: paths) {
                 (view.member, verdict) = (outside.member, outside.verdict ?? local)
             } else if !local.isFault, needsMember, source.outsideCheck != false {
                 verdict = ("The site keeps this file. " + SourcePaths.withoutMember, true)
@@ -61,12 +61,12 @@ extension Library {
     }
 
     private func tryHere(_ link: String, _ key: String?, of paths: SourcePaths) async -> (
-        status: Int, Verdict, needsMember: Bool
+        plain: AnswerHead?, Verdict, needsMember: Bool
     ) {
         var request = WebClient.request("GET", link)
         request.timeLimit = .seconds(8)
         guard let plain = await paths.pieces.host.firstByte(of: request) else {
-            return (0, ("The site does not answer this node, or its certificate is not valid.", true), false)
+            return (nil, ("The site does not answer this node, or its certificate is not valid.", true), false)
         }
         let (handed, handover) = await watching { [request] mark in
             var request = request
@@ -74,12 +74,12 @@ extension Library {
                 request.fields.filter { $0.name != "CDN-Loop" } + [HeaderField(name: SiteCheck.field, value: "\(mark)")]
             return await paths.pieces.host.firstByte(of: request)
         }
-        guard let handover else { return (plain.status, await explain(plain, at: link, key, of: paths), false) }
+        guard let handover else { return (plain, await explain(plain, at: link, key, of: paths), false) }
         guard handover.outcome == .taken else {
-            return (plain.status, Self.explain(handover.outcome, of: paths.name), false)
+            return (plain, Self.explain(handover.outcome, of: paths.name), false)
         }
         let needsMember = SiteView(plain, at: sources.clock.second)?.hasAllRules(for: handover.request) != true
-        return (plain.status, compare(plain, with: handed), needsMember)
+        return (plain, compare(plain, with: handed), needsMember)
     }
 
     private func compare(_ plain: AnswerHead, with handed: AnswerHead?) -> Verdict {
@@ -134,11 +134,7 @@ extension Library {
                 "The node lacks this file, or holds it back; `\(program) source list` and `\(program) secrets` may say why.",
                 true
             )
-        case .unreachable:
-            (
-                "The site does not answer this machine's requests from 127.0.0.0/8; let it listen on IPv4 without a proxy protocol.",
-                true
-            )
+        case .unreachable: (SourcePaths.withoutLines, true)
         case .otherFile:
             (
                 "The site sends another file than the source “\(source)” has, so it keeps this one; check the folder in the lines.",
@@ -154,12 +150,18 @@ extension Library {
         }
     }
 
-    private func tryOutside(_ link: String, _ key: String?, statusHere: Int, of paths: SourcePaths) async -> (
+    private func tryOutside(_ link: String, _ key: String?, here: AnswerHead?, of paths: SourcePaths) async -> (
         member: String, verdict: Verdict?
     )? {
-        let (answer, handover) = await watching { await paths.outlet.askMember(SiteCheck(of: link, mark: $0)) }
+        let statusHere = here?.status ?? 0
+        // Without an answer here, the source tells how long the file is.
+        let known = await paths.length(of: key)
+        let length = here.flatMap { SiteView($0, at: sources.clock.second)?.length } ?? known
+        let (answer, handover) = await watching {
+            await paths.outlet.askMember(SiteCheck(of: link, length: length, mark: $0))
+        }
         guard let (member, status) = answer else { return nil }
-        if statusHere < 300, (Self.refusals + [404]).contains(status) {
+        if statusHere < 300, length != .zero, (Self.refusals + [404]).contains(status) {
             if let key { await paths.withdraw(key) }
             return (
                 member,
@@ -184,15 +186,17 @@ extension Library {
 }
 
 extension SourcePaths {
+    fileprivate func length(of key: String?) -> ByteCount {
+        key.flatMap { paths[$0]?.version?.routing.length ?? paths[$0]?.posted?.record.length } ?? .zero
+    }
+
     fileprivate func key(endingLike link: String) -> String? {
         paths.keys.filter { link.hasSuffix($0.drop { $0 != "/" }) }.max { $0.count < $1.count }
     }
 
     /// The keys of large files that differ in their folders or endings, since these may fall under different rules.
     fileprivate func samples(_ limit: Int) async -> [String] {
-        var keys = paths.filter {
-            ($1.version?.routing.length ?? $1.posted?.record.length ?? .zero) >= OldLink.leastLength
-        }.keys.sorted()
+        var keys = paths.keys.filter { length(of: $0) >= OldLink.leastLength }.sorted()
         var (folders, left) = ([[String]()][...], 50)
         while left > 0, let folder = folders.popFirst() {
             left -= 1

@@ -30,8 +30,6 @@ struct SiteView: Sendable {
     /// See `PathFile.fields`.
     private(set) var fileFields: [String: String] = [:]
     private let fields: CacheFields
-    /// See `Wish.seenAtSite`.
-    private let seen: String
 
     /// Nil if the answer is no file, or is made for one reader.
     init?(_ head: AnswerHead, at second: Int64) {
@@ -41,7 +39,6 @@ struct SiteView: Sendable {
             case let type = head.fields.value(of: "content-type") ?? MediaType.unknown, MediaType.isWellFormed(type)
         else { return nil }
         mediaType = type
-        seen = (head.fields.value(of: "last-modified") ?? "") + "|" + (head.fields.value(of: "content-type") ?? "")
         for field in head.fields where !Self.ignored.contains(field.name.lowercased()) {
             if Self.ofLink.contains(where: field.name.lowercased().hasPrefix) {
                 linkFields.append(field)
@@ -52,6 +49,7 @@ struct SiteView: Sendable {
     }
 
     var modified: Int64? { fields.modified }
+    var length: ByteCount { ByteCount(fields.extent?.length ?? 0) }
 
     /// Whether nothing decides on this reader that the web server has not applied, or is about to.
     func hasAllRules(for request: SiteRequest) -> Bool {
@@ -59,7 +57,11 @@ struct SiteView: Sendable {
     }
 
     /// An application may refuse a reader with the status 200, and a page or a placeholder.
-    func isSeen(as other: String) -> Bool { seen.prefix { $0 != ";" } == other.prefix { $0 != ";" } }
+    /// - Parameter seen: see `Wish.seenAtSite`.
+    func isSeen(as seen: String) -> Bool {
+        seen.prefix { $0 != "|" } == fields.head.fields.value(of: "last-modified") ?? ""
+            && seen.split { "|/".contains($0) }.last == "\(length.bytes)"
+    }
 
     /// Whether a reader names this version, whose tag only the site knows.
     func isNamed(in request: SiteRequest) -> Bool {

@@ -18,9 +18,12 @@ extension SourcePaths {
         var readers: [Int] = []
         /// The network of the first stranger who has passed the site's rules.
         var witness: AddressRange?
+        /// The networks of strangers on whom an application has yet to decide.
+        var asking: [AddressRange] = []
         /// The status that a member gets, if one can ask. It is asked when a reader comes from outside.
         var confirmation: (task: Task<Int?, Never>, until: Instant)?
-        /// Whether that is so, and a stranger of another network has passed too.
+        var isConfirmed = false
+        /// Whether a member has got the file, and a stranger of another network has passed too.
         var isPublic = false
         /// The checks in a row to which the site has given no answer that tells.
         var failures = 0
@@ -55,6 +58,9 @@ extension SourcePaths {
     /// About the most hosts of a site, and the most processes of its web server.
     private static let hostLimit = 64
     private static let hour = Duration.seconds(3600)
+    static let withoutLines =
+        "The lines do not get this node's requests for /.potluck. Move a rewrite of all missing files into a “location”, and let the site "
+        + "answer 127.0.0.0/8 on IPv4 without a proxy protocol."
     static let withoutMember =
         "No member can confirm that the site's files are public; that needs one of version 0.6, and a site at this node's address. "
         + "If the site has no rules that go by a reader's address, add the source again with --no-outside-check."
@@ -64,12 +70,12 @@ extension SourcePaths {
     /// Large files are taken if this node can send exactly what the site would. Any file shows that the source has a site.
     func outcome(of request: SiteRequest, for wish: Wish) async throws -> SiteOutcome {
         let (key, asked, sender) = (wish.key, SourceSite(request), try await senderBySize(for: wish))
-        if sender == .site, site == nil, mayAsk {
+        if sender == .site, [nil, .hidden].contains(site), mayAsk {
             watch.askedAt = clock.now()
-            if await hasLines(asked) { await check(key, at: asked) }
+            if await findsLines(asked) { await check(key, at: asked) }
         }
         guard sender == .node else { return sender == .site ? .small : .missing }
-        guard await hasLines(asked) else { return .unreachable }
+        guard await findsLines(asked) else { return .unreachable }
         let (fields, known) = (SourceSite.telling(request.fields), paths[key]?.atSite ?? AtSite())
         let reader = [AnyHashable(request.target), fields].hashValue
         let isFresh =
@@ -107,25 +113,43 @@ extension SourcePaths {
         guard let answer = await paths[key]?.atSite.confirmation?.task.wait(until: .now + Self.memberPatience),
             let until = paths[key]?.atSite.confirmation?.until, [nil, 200, 206].contains(answer.get())
         else { return false }
-        // One reader may have passed a rule for its office.
-        let first = paths[key]?.atSite.witness ?? request.strangersNetwork
-        let isSecond = request.strangersNetwork.map { $0 != first } == true
-        paths[key]?.atSite.witness = first
-        guard answer.get() == nil else {
-            if isSecond { paths[key]?.atSite.isPublic = true }
+        let isConfirmed = answer.get() != nil
+        paths[key]?.atSite.isConfirmed = isConfirmed
+        if isConfirmed {
             watch.unconfirmedAt = nil
-            return true
+        } else {
+            paths[key]?.atSite.confirmation?.until = min(until, clock.now() + Self.confirmationLifetime.missing)
+            guard paths[key]?.atSite.view?.hasAllRules(for: request) == true else {
+                watch.unconfirmedAt = clock.now()
+                return false
+            }
         }
-        paths[key]?.atSite.confirmation?.until = min(until, clock.now() + Self.confirmationLifetime.missing)
-        let hasPassed = paths[key]?.atSite.view?.hasAllRules(for: request) == true
-        if await outlet.hasHelpers() && isSecond || !hasPassed { watch.unconfirmedAt = clock.now() }
-        return hasPassed
+        guard let network = request.strangersNetwork, let earlier = paths[key]?.atSite.asking else { return true }
+        if request.isFromNginx {
+            paths[key]?.atSite.asking = earlier.suffix(Self.memory.readers) + [network]
+        } else {
+            await note(witness: network, of: key)
+        }
+        return true
+    }
+
+    /// One reader may have passed a rule for its office, and so may a member.
+    private func note(witness network: AddressRange, of key: String) async {
+        let first = paths[key]?.atSite.witness ?? network
+        paths[key]?.atSite.witness = first
+        guard network != first else { return }
+        if paths[key]?.atSite.isConfirmed == true {
+            paths[key]?.atSite.isPublic = true
+        } else if await outlet.hasHelpers() {
+            watch.unconfirmedAt = clock.now()
+        }
     }
 
     /// Nil if no member can ask.
     private func statusOutside(of key: String, at site: SourceSite) async -> Int? {
         guard pieces.source.outsideCheck != false else { return 200 }
-        return await outlet.askMember(SiteCheck(of: site.host + site.target(of: key), mark: 0))?.status
+        let length = paths[key]?.atSite.view?.length ?? paths[key]?.posted?.record.length ?? .zero
+        return await outlet.askMember(SiteCheck(of: site.host + site.target(of: key), length: length, mark: 0))?.status
     }
 
     // MARK: Readers elsewhere
@@ -134,16 +158,25 @@ extension SourcePaths {
     func isOpen(_ key: String) -> Bool { site == nil || paths[key]?.isOpen == true }
 
     /// Whether this reader may get the file.
-    func admits(_ wish: Wish) -> Bool {
-        guard wish.isFromSite else { return isOpen(wish.key) }
-        guard let view = paths[wish.key]?.atSite.view else { return isOpen(wish.key) }
-        return wish.seenAtSite.map(view.isSeen) ?? true
+    func admits(_ wish: Wish, from reader: IPAddress? = nil) async -> Bool {
+        guard wish.isFromSite, let state = paths[wish.key]?.atSite, let view = state.view else {
+            return isOpen(wish.key)
+        }
+        guard let seen = wish.seenAtSite else { return true }
+        guard view.isSeen(as: seen) else { return false }
+        if let reader, let network = state.asking.first(where: { $0.contains(reader) }) {
+            await note(witness: network, of: wish.key)
+        }
+        return true
     }
 
     func noteOutdatedLines() { watch.outdatedAt = clock.now() }
 
     var siteProblem: String? {
         func isRecent(_ time: Instant?) -> Bool { time.map { clock.now() - $0 < Self.hour } == true }
+        guard site != .hidden else {
+            return "The site of the source “\(name)” keeps all its files. " + Self.withoutLines
+        }
         guard isRecent(watch.outdatedAt) else {
             guard isRecent(watch.unconfirmedAt), pieces.source.outsideCheck != false else { return nil }
             return "Old links to the source “\(name)” get no help. " + Self.withoutMember
@@ -162,6 +195,15 @@ extension SourcePaths {
         guard await asked.askLines(by: pieces.host)?.worker != nil else { return false }
         watch.confirmed = watch.confirmed.suffix(Self.hostLimit) + [asked]
         return true
+    }
+
+    /// For a site that has handed a request over. Its rules count even if the node cannot ask for them.
+    private func findsLines(_ asked: SourceSite) async -> Bool {
+        if await hasLines(asked) { return true }
+        guard site == nil else { return false }
+        await adopt(.hidden)
+        for key in paths.keys where paths[key]?.isOpen == true { await withdraw(key) }
+        return false
     }
 
     /// Finds out what a stranger gets.
@@ -190,7 +232,7 @@ extension SourcePaths {
     }
 
     private func adopt(_ asked: SourceSite) async {
-        let isDue = site == nil || watch.savedAt.map { clock.now() - $0 > Self.hour } ?? true
+        let isDue = [nil, .hidden].contains(site) || watch.savedAt.map { clock.now() - $0 > Self.hour } ?? true
         guard asked != site, isDue, !isRetired, await outlet.save(asked, of: name) else { return }
         (site, watch.savedAt) = (asked, clock.now())
     }

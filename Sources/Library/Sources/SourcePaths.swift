@@ -57,7 +57,7 @@ actor SourcePaths {
         var isFromReader = true
         /// Whether the source's site has handed the request over.
         var isFromSite = false
-        /// The date, a bar and the type of what the site would have sent to this very reader. Only nginx tells that.
+        /// The date, the length and any range, between bars, of what the site would have sent to this very reader. Only nginx tells that.
         var seenAtSite: String?
         /// How long a question of this reader has to wait. Throws if too many are waiting.
         var admit: @Sendable () throws -> Duration = { .zero }

@@ -25,13 +25,16 @@ struct SourceSite: Codable, Hashable, Sendable {
         server = if let address = request.server, case .v4 = address { "\(address)" } else { "127.0.0.1" }
     }
 
+    /// Stands for one that hands files over, but at which the node cannot find the lines.
+    static let hidden = SourceSite(SiteRequest())
+
     /// - Parameter key: begins with the source's name.
     func target(of key: String) -> String { folder + key.drop { $0 != "/" } }
 
     /// Nil if the site has no name that is safe to send readers to. One that a reader has chosen has to belong to the node's.
     /// - Parameter own: the node's host name.
     func link(to key: String, beside own: String) -> String? {
-        guard var url = URLComponents(string: host) else { return nil }
+        guard self != .hidden, var url = URLComponents(string: host) else { return nil }
         let parent = own.drop { $0 != "." }.dropFirst()
         let name = name.isEmpty && [String(parent), "www." + parent].contains(url.host) ? url.host ?? "" : name
         guard name.wholeMatch(of: #/[a-z0-9-]+(\.[a-z0-9-]+)+/#) != nil else { return nil }

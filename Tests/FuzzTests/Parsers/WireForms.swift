@@ -98,7 +98,7 @@ extension Subject {
         wire(
             "whole-audit", WholeAudit(of: Samples.file, ByteCount(9), at: "http://a/b?via=c", followsRedirects: true),
             limit: 600),
-        wire("site-check", SiteCheck(of: "http://a/b.zip", mark: 7), limit: 600),
+        wire("site-check", SiteCheck(of: "http://a/b.zip", length: ByteCount(9), mark: 7), limit: 600),
         wire("link-trials", LinkCheck.Answer([LinkCheck.Trial(at: "http://a", isIPv6: true, .silent)]), limit: 600),
         wire(
             "move-answer",

@@ -81,6 +81,8 @@ NGINX = {
     "other-file": Case(within("try_files $uri.webp =404;"), "site", "a.jpg"),
     "private": Case(within("add_header Cache-Control private;"), "site"),
     "application-bans-home": Case(f"location / {{ {SEEING_APP} HOOK }}", http=application("deny 192.168.1.0/24;")),
+    "preview-for-strangers": Case(
+        f"location / {{ {SEEING_APP} HOOK }}", "site", http=application(r"if ($remote_addr !~ ^(127|192)\.) { rewrite ^ /files/a.mp3.webp; }")),
     "cache": Case(f"proxy_cache pages; proxy_cache_valid any 10m; location / {{ {APP} HOOK }}", http="proxy_cache_path ROOT/cache keys_zone=pages:1m;"),
     "limit": Case(within("limit_req zone=each;"), http="limit_req_zone $binary_remote_addr zone=each:1m rate=1r/m;"),
 }  # fmt: skip
@@ -317,6 +319,7 @@ def checks(scene: Scene) -> None:
             ("no lines", within(""), "", 1, "lacks the lines"),
             ("no line in the location", "location / { }", printed, 1, "into the file's location"),
             ("another secret", within(""), printed.replace(secret, "other"), 1, "print them again"),
+            ("a rewrite of all missing files", "if (!-e $request_filename) { rewrite ^ /index.php last; }" + within(""), printed, 1, "/.potluck"),
             ("another file", within("try_files /files/a.mp3.webp =404;"), printed, 1, "another file"),
             ("a lost field", within("add_header X-Licence CC-BY;"), printed.replace("proxy_hide_header Potluck-Site", "proxy_hide_header X-Licence"), 1, "“X-Licence” is lost"),
             ("a proxy in a container", within(""), printed.replace("REMOTE_ADDR $remote_addr", "REMOTE_ADDR 172.18.0.2"), 1, "set_real_ip_from 172.18.0.2"),
