@@ -42,6 +42,16 @@ struct LineGaugeTests {
         #expect(timing.speed(roundTrip: .milliseconds(120), reported: .megabits(50))?.isMeasured == isMeasured)
     }
 
+    @Test(arguments: [(240, false), (320, true), (1000, true)])
+    func `a distant server that pauses for longer than a round trip has a limit`(pause: Int, isMeasured: Bool) {
+        var (timing, time) = (SampleTiming(), Duration.milliseconds(480))
+        for packet in 1...128 {
+            time += .milliseconds(packet.isMultiple(of: 4) ? pause : 1)
+            timing.note(.kibibytes(16), after: time)
+        }
+        #expect(timing.speed(ofServerAt: .milliseconds(240))?.isMeasured == isMeasured)
+    }
+
     @Test func `fast transfers raise the speed`() {
         #expect(gauge(.measured(.megabits(100)), carrying: 110).speed == .measured(.megabits(110)))
         #expect(gauge(.unknown, carrying: 900).speed == .atLeast(.megabits(900)))

@@ -219,6 +219,19 @@ import Testing
         #expect(mirrors.all[0].holder.mirror?.limitedAt != nil)
     }
 
+    @Test mutating func `get browsers again soon after their wall is gone`() {
+        add()
+        servers[0].isWalled = true
+        read()
+        isBrowser = true
+        run(seconds: 7200)
+        #expect(read(3) == 0)
+        servers[0].isWalled = false
+        run(seconds: 21)
+        read()
+        #expect(read(3) == 3 && mirrors.all[0].holder.mirror?.copies.unfitForBrowsers == nil)
+    }
+
     @Test mutating func `in reserve are not checked while the share is ample`() {
         add(isReserve: true)
         #expect(read(5) == 0)

@@ -74,7 +74,7 @@ extension MirrorWish {
         self.isSecure = isSecure && !isForList
         // Browsers obey the redirect's `Referrer-Policy`.
         hasReferrer = head.has("referer") && !head.has("accept-language")
-        (client, key) = (gate.reader.client, head.value(of: "potluck-mirror"))
+        client = gate.reader.client
         isBrowser = head.value(of: "user-agent")?.hasPrefix("Mozilla") == true
         if gate.isLimited { reader = gate.reader.address }
     }

@@ -27,14 +27,25 @@ extension Connection {
         case .serve, .refuse(.firstCopy), .refuse(.holders), .refuse(.share), .refuse(.part): break
         default: return false
         }
-        guard head.method == .get, request.ranges == nil, request.file.own == .complete, let mirrors = current.mirrors,
-            mirrors.exist, let end = services.mirrors?.beginCopy(for: mirrors.wish)
-        else { return false }
+        guard request.ranges == nil, request.file.own == .complete, mayHaveMirrors(request.resource) else {
+            return false
+        }
+        var wish = MirrorWish(for: request.file)
+        wish.path = request.resource.path.map { (String(decoding: decodedPath, as: UTF8.self), $0.modified) }
+        (wish.client, wish.key) = (request.client, head.value(of: "potluck-mirror"))
+        wish.size = head.method == .get ? ByteCount(request.bytes.count) : .zero
+        guard let end = services.mirrors?.beginCopy(for: wish) else { return false }
         var copy = request
         copy.endCopy = end
         guard (try? send(copy)) == nil else { return true }
         end(0)
         return false
+    }
+
+    /// What is kept for a release's checksums must not keep the release itself from a mirror.
+    private func isOwedToMirror(_ request: FileRequest) -> Bool {
+        guard request.endCopy != nil, case let usage = services.allowance.usage else { return false }
+        return usage.spent[.replication] + ByteCount(request.bytes.count) <= usage.limits.guaranteed(.replication)
     }
 
     private func send(_ request: FileRequest, as compressed: CompressedFile?) {
@@ -77,7 +88,8 @@ extension Connection {
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
         let firstCopy = FirstCopy(
             request, head, hasMirror: current.mirrors?.links.isEmpty == false, waited: current.waitedForCopy, shared)
-        let withheld = services.routing.withheld(from: request.file, isCopy: request.isCopy)
+        let withheld =
+            isOwedToMirror(request) ? .zero : services.routing.withheld(from: request.file, isCopy: request.isCopy)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening,

@@ -26,13 +26,14 @@ public struct MirrorClient: Sendable {
 
     /// Archives end with a checksum, so their last bytes tell versions apart that have one date.
     private static let tailLength = 128
+    private static let refusals: [Int: MirrorAnswer] = [429: .limited, 503: .busy]
     private static let timeout = OutsideHolder.longestProbe
 
     private let mirror: MirrorSettings
     private let web: WebClient
     private let browser: WebClient
-
-    private struct TooManyRequests: Error {}
+    /// That of the latest connection.
+    private let roundTrip: Watched<Duration?>
 
     /// - Parameter fields: replace those by which a server knows this node's requests.
     public init(
@@ -41,20 +42,31 @@ public struct MirrorClient: Sendable {
     ) {
         var source = Source()
         (source.url, source.follow) = (mirror.url, mirror.follow)
-        self.mirror = mirror
-        func client(sending fields: [HeaderField]?) -> WebClient {
+        let roundTrip = Watched<Duration?>(nil)
+        (self.mirror, self.roundTrip) = (mirror, roundTrip)
+        func client(sending fields: [HeaderField]) -> WebClient {
             WebClient(source: source, clock: .real(wallTime: now)) { request, accepting, sink throws(HTTPClientError) in
                 var request = request
-                // A site that hands its readers to this node must do the same with these requests.
-                request.fields = fields ?? request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
+                request.fields = fields
                 request.slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
+                request.connected = { time in roundTrip.withLock { $0 = time } }
                 return try await download(request, accepting, sink)
             }
         }
-        let asBrowser = PeerClient.browserFields.map {
-            $0.name == "User-Agent" ? HeaderField(name: $0.name, value: $0.value + " Potluck") : $0
+        // Walls go by these two fields.
+        let asBrowser = PeerClient.browserFields.map { field in
+            switch field.name {
+            case "User-Agent": HeaderField(name: field.name, value: field.value + " Potluck")
+            case "Accept": HeaderField(name: field.name, value: "text/html,application/xhtml+xml,*/*;q=0.8")
+            default: field
+            }
         }
-        (web, browser) = (client(sending: fields), client(sending: fields ?? asBrowser))
+        // A site that hands its readers to this node must do the same with these requests, so they lack its mark.
+        let asProgram = [
+            ("User-Agent", "Potluck/\(PotluckVersion.version) (like curl/8 and Wget/1)"), ("Accept", "*/*"),
+            ("Accept-Encoding", "identity"),
+        ].map(HeaderField.init)
+        (web, browser) = (client(sending: fields ?? asProgram), client(sending: fields ?? asBrowser))
     }
 
     /// Asks as a browser does. If that meets a page or a refusal, other programs may still get the file.
@@ -75,7 +87,7 @@ public struct MirrorClient: Sendable {
                 return first.answer
             }
             let (second, status) = try await probe(copy, after: seen, by: web)
-            guard status != 503 else { return .busy }
+            if let refusal = Self.refusals[status] { return refusal }
             guard case .found(var version, _) = second else { return second }
             version.isWalled = true
             return .found(version)
@@ -117,7 +129,7 @@ public struct MirrorClient: Sendable {
                     return received.count <= copy.length.bytes
                 }
             }
-            guard answer.status != 429, answer.status != 503 else { return answer.status == 429 ? .limited : .busy }
+            if let refusal = Self.refusals[answer.status] { return refusal }
             if let fault = fault(in: answer, for: copy) { return .fault(fault) }
             return try received.withLock { received in
                 if let failure = answer.failure, received.count <= copy.length.bytes { throw failure }
@@ -125,7 +137,7 @@ public struct MirrorClient: Sendable {
                 guard received.hasher.finish().fileID == copy.file else {
                     return .fault(.different(mark: version.mark))
                 }
-                return .found(version, speed: received.timing.speed(roundTrip: nil))
+                return .found(version, speed: received.timing.speed(ofServerAt: roundTrip.value))
             }
         }
     }
@@ -136,7 +148,7 @@ public struct MirrorClient: Sendable {
             for proof in proofs {
                 let (answer, bytes) = try await read(
                     PieceGeometry(length: copy.length).bytes(ofBlock: proof.block), of: copy, by: web)
-                guard answer.status != 503 else { return .busy }
+                if let refusal = Self.refusals[answer.status] { return refusal }
                 if let fault = fault(in: answer, for: copy) { return .fault(fault) }
                 guard let bytes else { return .inconclusive }
                 guard proof.matches(bytes) else { return .fault(.different(mark: version.mark)) }
@@ -163,7 +175,7 @@ public struct MirrorClient: Sendable {
             let isCrawling = received.count > 0 && time >= SampleRequest.timeLimit
             return isCrawling
                 ? .measured(BitRate(bytesPerSecond: Double(received.count) / time.inSeconds))
-                : received.timing.speed(roundTrip: nil)
+                : received.timing.speed(ofServerAt: roundTrip.value)
         }
     }
 
@@ -186,7 +198,6 @@ public struct MirrorClient: Sendable {
                 return received.count <= range.count
             }
         }
-        guard answer.status != 429 else { throw TooManyRequests() }
         guard isRange(answer) else { return (answer, nil) }
         let bytes = received.withLock(\.self)
         if let failure = answer.failure, bytes.count < range.count { throw failure }
@@ -215,7 +226,6 @@ public struct MirrorClient: Sendable {
 
     private func judging(_ body: () async throws -> MirrorAnswer) async -> MirrorAnswer {
         do { return try await body() } catch {
-            guard !(error is TooManyRequests) else { return .limited }
             let failure = OriginFailure(error)
             if Task.isCancelled { return .inconclusive }
             if failure.cause == .allowance { return .fault(.unaffordable) }

@@ -100,8 +100,11 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
     }
 
     private static func countries(in given: [String]?) throws(AdminError) -> [String]? {
-        let codes = (given ?? []).flatMap { $0.uppercased().split { $0 == "," || $0.isWhitespace } }.map(String.init)
-        if let code = codes.first(where: { CountryPlaces.place(of: $0) == nil }) {
+        let words = (given ?? []).flatMap { $0.uppercased().split { $0 == "," || $0.isWhitespace } }
+        let codes = words.map { $0 == "UK" ? "GB" : String($0) }
+        // Tables of addresses have these two for what they cannot assign to a country.
+        let unfit = codes.first { CountryPlaces.place(of: $0) == nil || ["EU", "AP"].contains($0) }
+        if let code = unfit ?? (codes.isEmpty ? given?.first : nil) {
             throw AdminError(.unusable, "“\(code.excerpt)” is not a country; write its two letters, such as DE or GB.")
         }
         return codes.isEmpty ? nil : Set(codes).sorted()
@@ -215,10 +218,13 @@ public struct MirrorView: Codable, Equatable, Sendable {
         let misses = (missed ?? []).map {
             "; could not take \(HumanReadable.count($0.count, "download", "downloads")), since \($0.reason)"
         }
+        let terms = [
+            mirror.location.map { "; placed in \($0)" }, mirror.only.map { "; only for \($0.joined(separator: ", "))" },
+            mirror.except.map { "; not for \($0.joined(separator: ", "))" },
+        ]
         return "\(condition); \(HumanReadable.count(files, "file", "files")) checked; asked for \(sent)"
             + (mirror.amount.map { " of \($0)" } ?? "") + " in this period"
-            + (mirror.only.map { "; only for \($0.joined(separator: ", "))" } ?? "")
-            + (mirror.except.map { "; not for \($0.joined(separator: ", "))" } ?? "") + misses.joined()
+            + (terms.compactMap(\.self) + misses).joined()
     }
 }
 

@@ -72,6 +72,16 @@ public struct SampleTiming: Equatable, Sendable {
         }
     }
 
+    /// The same for a web server, which may limit each download by pausing. A path makes few pauses longer than its round trip.
+    /// - Parameter roundTrip: that of this very connection.
+    public func speed(ofServerAt roundTrip: Duration?) -> LineSpeed? {
+        guard let round = roundTrip?.inSeconds else { return speed(roundTrip: nil) }
+        let later = marks.drop { $0.received < received / 4 }
+        let pauses = zip(later, later.dropFirst()).map { $1.seconds - $0.seconds }.filter { $0 > round / 3 }
+        return pauses.count { $0 > round * 1.15 } > pauses.count * 3 / 4
+            ? limit(roundTrip: roundTrip) : speed(roundTrip: roundTrip)
+    }
+
     /// Nil unless the path has held the sample back. Behind a full line, bytes arrive without a pause for several round trips.
     /// If lost packets keep TCP's window small, they arrive in one burst for each round trip.
     func slowPath(roundTrip: Duration?, reported: BitRate) -> SlowPath? {

@@ -51,6 +51,10 @@ public struct MirrorCopies: Sendable {
     private static let checkRate = TokenRate(burst: 5, every: .seconds(3600))
     /// For so long, a fault is reported and a wrong version is not checked again.
     private static let memory = Duration.seconds(86_400)
+    /// For so long, a request for a new file is repeated if a limit has refused it.
+    private static let retrying = Duration.seconds(30)
+    /// A browser that is kept from a file has it probed again after this time.
+    private static let wallMemory = Duration.seconds(20)
     /// If so many files in a row are gone, all probably are.
     private static let telling = 3
 
@@ -88,16 +92,24 @@ public struct MirrorCopies: Sendable {
 
     /// Of the files that browsers are kept from, the one that was read last.
     public var unfitForBrowsers: (path: String, version: MirrorVersion)? {
-        ordered { $0.isRight && $0.seen?.suitsBrowsers == false }.first.flatMap { copy, entry in
-            entry.seen.map { (copy.path, $0) }
-        }
+        unfit.first.flatMap { copy in entries[copy]?.seen.map { (copy.path, $0) } }
     }
 
-    func needsAnotherLook(at now: Instant) -> Bool { trouble(at: now) != nil || !lagging(at: now).isEmpty }
+    private var unfit: [MirrorCopy] { ordered { $0.isRight && $0.seen?.suitsBrowsers == false }.map(\.key) }
+
+    func needsAnotherLook(at now: Instant) -> Bool { trouble(at: now) != nil || !(lagging(at: now) + unfit).isEmpty }
 
     mutating func note(_ copy: MirrorCopy, isCurrent: Bool) { entries[copy]?.isCurrent = isCurrent }
 
     mutating func noteMiss(of copy: MirrorCopy) { entries[copy]?.missed += 1 }
+
+    mutating func noteBrowser(keptFrom copy: MirrorCopy, at now: Instant) {
+        guard let entry = entries[copy], now - max(entry.wantedAt, entry.probedAt ?? .zero) > Self.wallMemory else {
+            return
+        }
+        entries[copy]?.wantedAt = now
+        probe(copy, isWanted: false)
+    }
 
     /// When a reader last caused a check.
     func wishTime(of copy: MirrorCopy) -> Instant? { entries[copy]?.wantedAt }
@@ -138,16 +150,20 @@ public struct MirrorCopies: Sendable {
         let due =
             trouble(at: now).map { trouble in
                 faulty(at: now).filter { $0.fault.withoutMark == trouble.fault.withoutMark }.map(\.copy)
-            } ?? lagging(at: now)
+            } ?? lagging(at: now) + unfit
         for copy in due.sorted(by: { probeTime(of: $0) ?? .zero < probeTime(of: $1) ?? .zero }).prefix(8) {
             probe(copy, isWanted: false)
         }
     }
 
-    mutating func next(at now: Instant) -> MirrorRequest? {
+    /// - Parameter prefersChecks: with few requests, it is better to finish one file than to begin all.
+    mutating func next(prefersChecks: Bool, at now: Instant) -> MirrorRequest? {
         guard !probes.isEmpty || !checks.isEmpty else { return nil }
         let (probing, others) = (running.filter { $0.kind == .probe }.map(\.copy), running.filter { $0.kind != .probe })
-        if probing.count < Self.atOnce.probes, let index = probes.firstIndex(where: { !probing.contains($0) }) {
+        let isCheckDue = prefersChecks && !checks.isEmpty && others.isEmpty
+        if !isCheckDue, probing.count < Self.atOnce.probes,
+            let index = probes.firstIndex(where: { !probing.contains($0) })
+        {
             return begin(.probe, of: probes.remove(at: index), at: now)
         }
         let hasRoom = others.count { $0.copy.length > Self.longFile } < Self.atOnce.longChecks
@@ -182,6 +198,13 @@ public struct MirrorCopies: Sendable {
     mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) -> Bool {
         running.removeAll { $0 == request }
         guard var entry = entries[request.copy] else { return false }
+        if answer == .limited, now - entry.wantedAt < Self.retrying,
+            request.kind == .probe ? entry.isWanted && !entry.isRight : isCheck(request)
+        {
+            // Readers may be waiting for it.
+            if request.kind == .probe { probe(request.copy, isWanted: true) } else { checks.append(request.copy) }
+            return false
+        }
         let before = entry.fault
         switch request.kind {
         case .probe: take(answer, to: request, into: &entry, at: now)
@@ -253,8 +276,10 @@ public struct MirrorCopies: Sendable {
     // MARK: -
 
     private func isChecking(_ copy: MirrorCopy) -> Bool {
-        checks.contains(copy) || running.contains { $0.copy == copy && [.check, .wholeCheck].contains($0.kind) }
+        checks.contains(copy) || running.contains { $0.copy == copy && isCheck($0) }
     }
+
+    private func isCheck(_ request: MirrorRequest) -> Bool { [.check, .wholeCheck].contains(request.kind) }
 
     /// Leaves out the files that have been replaced at their paths.
     private func faulty(at now: Instant) -> [(copy: MirrorCopy, fault: MirrorFault)] {

@@ -17,6 +17,8 @@ struct MirrorPace: Sendable {
     private var answerTimes: [Duration] = []
     /// When it has last said that this node asks too often.
     var limitedAt: Instant?
+    /// Whether it has been busy for everybody since it last sent a file.
+    private var isClosed = false
     /// When the last request began, and the last one that followed another closely.
     private var (askedAt, hastyAt) = (Instant?.none, Instant?.none)
 
@@ -37,14 +39,19 @@ struct MirrorPace: Sendable {
     mutating func noteRequest(at now: Instant) { (hastyAt, askedAt) = (isHasty(at: now) ? now : hastyAt, now) }
 
     /// A mirror that is busy although this node has left it time will refuse readers too.
-    func meaning(of answer: MirrorAnswer, to request: MirrorRequest) -> MirrorAnswer {
+    mutating func meaning(of answer: MirrorAnswer, to request: MirrorRequest) -> MirrorAnswer {
+        if case .found = answer { isClosed = false }
+        // A wall against browsers is for probes to find.
+        if request.kind == .blockAudit, [.busy, .limited].contains(answer) { return .inconclusive }
         guard answer == .busy else { return answer }
-        return hastyAt.map { $0 >= request.began } == true ? .limited : .fault(.refused("answers with the status 503"))
+        if !isClosed, hastyAt.map({ $0 >= request.began }) == true { return .limited }
+        (isClosed, limitedAt) = (true, nil)
+        return .fault(.refused("answers with the status 503"))
     }
 
     private func isHasty(at now: Instant) -> Bool { askedAt.map { now - $0 < Self.spacing } == true }
 
-    private func isLimited(at now: Instant) -> Bool { limitedAt.map { now - $0 < Self.limitMemory } == true }
+    func isLimited(at now: Instant) -> Bool { limitedAt.map { now - $0 < Self.limitMemory } == true }
 
     /// The time from which a probe counts for a reader who comes now.
     mutating func earliestProbe(at now: Instant) -> Instant {

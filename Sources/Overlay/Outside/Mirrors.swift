@@ -135,6 +135,7 @@ public struct Mirrors: Sendable {
             guard let miss = all[index].miss(of: read, in: state) else { continue }
             all[index].holder.mirror?.missed[miss, default: 0] += 1
             if miss == .lacking { all[index].holder.mirror?.copies.noteMiss(of: copy) }
+            if miss == .browser { all[index].holder.mirror?.copies.noteBrowser(keptFrom: copy, at: now) }
         }
         let offers = copies.compactMap { all[$0.index].offer(of: $0, for: read, at: now) }
         var (holders, hasRequest) = (Int64(offers.count { $0.forRouter != nil && !$0.isReserve }), false)

@@ -15,6 +15,8 @@ extension OutsideHolder {
         var (sent, read): (MirrorCopy?, MirrorCopy?)
         /// How many downloads it could not take since the node has started.
         public internal(set) var missed: [MirrorMiss: Int] = [:]
+        /// How many it has got although it was slow for them.
+        public internal(set) var slowed = 0
         var pace = MirrorPace()
         /// What readers of long files were sent there for since the last sample.
         var unsampled = ByteCount.zero
@@ -92,7 +94,10 @@ extension OutsideHolder {
     public mutating func admit(_ reader: UInt64?, for size: ByteCount, of copy: MirrorCopy) -> Bool {
         guard mirror?.amount.take(size, for: reader) == true else { return false }
         mirror?.sent = copy
-        if isSlow(for: copy.length), let count = mirror?.missed[.slow], count > 0 { mirror?.missed[.slow] = count - 1 }
+        if isSlow(for: copy.length) {
+            mirror?.slowed += 1
+            if let count = mirror?.missed[.slow], count > 0 { mirror?.missed[.slow] = count - 1 }
+        }
         if size >= Self.resampling.least { mirror?.unsampled += size }
         audits.noteRedirects(of: size, latest: copy.file)
         return true
@@ -107,8 +112,10 @@ extension OutsideHolder {
             contactDue = now + (isWell ? Self.idlePause : retryPause(at: now))
             mirror?.copies.lookAround(isSilent: isSilent, at: now)
         }
-        guard mirror?.pace.mayAsk(at: now) == true else { return nil }
-        while let request = mirror?.copies.next(at: now) ?? nextAudit(at: now) ?? nextSample(at: now) {
+        guard mirror?.pace.mayAsk(at: now) == true, let isLimited = mirror?.pace.isLimited(at: now) else { return nil }
+        while let request = mirror?.copies.next(prefersChecks: isLimited, at: now) ?? nextAudit(at: now)
+            ?? nextSample(at: now)
+        {
             if mirror?.amount.take(request.size) == true {
                 mirror?.pace.noteRequest(at: now)
                 return request

@@ -78,16 +78,18 @@ final class MirrorDesk: MirrorBackend {
     }
 
     func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)? {
-        let paths =
-            wish.path.map { [TreePath.composed(TreePath.segments(of: $0.text))] } ?? knownPaths(of: wish.file.id)
-        guard let client = wish.client, wish.file.publisher == roster.own,
-            let id = roster.state.withLock({ state in
-                state.settings.first { id, mirror in
-                    (mirror.key != nil && mirror.key == wish.key || state.addresses[id]?.contains(client) == true)
-                        && paths?.contains(where: mirror.covers) == true
-                }?.key
-            })
+        guard let client = wish.client, wish.file.publisher == roster.own else { return nil }
+        let asking = roster.state.withLock { state in
+            state.settings.filter {
+                $1.key != nil && $1.key == wish.key || state.addresses[$0]?.contains(client) == true
+            }
+        }
+        guard !asking.isEmpty,
+            let paths = wish.path.map({ [TreePath.composed(TreePath.segments(of: $0.text))] })
+                ?? knownPaths(of: wish.file.id),
+            let id = asking.filter({ paths.contains(where: $1.covers) }).keys.min()
         else { return nil }
+        guard wish.size > .zero else { return { _ in } }
         let (key, size) = ([id.bytes, wish.file.id.bytes].hashValue, max(wish.size.bytes, Self.leastCopied))
         return copied.withLock { copied in
             if copied.count >= 16 * Self.pathLimit { copied = [:] }

@@ -72,9 +72,10 @@ extension MirrorView {
                 "sends a download at only \(HumanReadable.speed(bitsPerSecond: $0.bitsPerSecond))"
             }
             ?? known.slowness.map { "takes \(HumanReadable.decimal($0.inSeconds)) seconds to answer" }
-        if let slowness, count >= tellingMisses {
+        if let slowness, count + known.slowed >= tellingMisses {
             sentences.append(
-                "is slow: it \(slowness), so \(count) downloads have gone elsewhere. Its operator may have set a limit."
+                "is slow: it \(slowness). Of the downloads that it could have had, \(count) have gone elsewhere, and "
+                    + "\(known.slowed) have taken long. Its operator may have set a limit."
             )
         }
         if let time = known.limitedAt, now - time < limitMemory {

@@ -46,7 +46,8 @@ public struct HTTPClientRequest: Sendable {
     /// exchange is not charged.
     var metering: RequestMetering?
     /// Called on the client's thread when there is a connection to the server, before the request is sent.
-    var connected: (@Sendable () -> Void)?
+    /// It gets the connection's shortest round trip, if that is known.
+    public var connected: (@Sendable (Duration?) -> Void)?
 
     /// An average speed, and the time over which it is measured.
     public struct Pace: Hashable, Sendable {

@@ -236,7 +236,7 @@ final class HTTPClientTransfer {
         if let metering = order.request.metering {
             connection = connections.take(from: localPort, to: target, for: metering)
         }
-        order.request.connected?()
+        order.request.connected?(connection.flatMap(connections.roundTrip))
         return true
     }
 

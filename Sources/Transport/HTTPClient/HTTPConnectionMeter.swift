@@ -105,6 +105,10 @@ final class HTTPConnectionMeter {
 
     // MARK: Kernel data
 
+    func roundTrip(of descriptor: Int32) -> Duration? {
+        facts(of: descriptor).flatMap { (1 ..< .max).contains($0.min_rtt) ? .microseconds($0.min_rtt) : nil }
+    }
+
     private func facts(of descriptor: Int32) -> clinux_tcp_info? {
         var facts = clinux_tcp_info()
         return clinux_tcp_facts(descriptor, &facts) ? facts : nil

@@ -73,7 +73,7 @@ public struct PeerClient: Sendable {
             let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count))
         else { return .failure(.untried) }
         let result = await post(body, as: kind, to: member, at: url, paying: traffic) {
-            ($0.address, $0.opensConnection, $0.connected) = (address, kind == .prove, connected)
+            ($0.address, $0.opensConnection, $0.connected) = (address, kind == .prove, { _ in connected?() })
         }
         return result.mapError(CallFailure.init).flatMap { answer in
             guard answer.status == 200 else { return .failure(CallFailure(refusal: answer)) }

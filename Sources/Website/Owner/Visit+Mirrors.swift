@@ -32,7 +32,10 @@ extension Visit {
 
     /// Returns what the trial has shown.
     func addMirror(at url: String) async throws -> Markup {
-        var mirror = MirrorSettings(url, for: try form.line("for", limit: TreePath.limit))
+        let checked = try MirrorSettings.checked(url: url)
+        // The options that the form lacks stay as they are.
+        var mirror = site.library.mirrors.first { $0.url == checked } ?? MirrorSettings(checked, for: "")
+        (mirror.folder, mirror.isPaused) = (try form.line("for", limit: TreePath.limit), nil)
         let amount = try form.line("amount", limit: 100)
         mirror.amount = amount.isEmpty ? nil : try MirrorSettings.amount(in: amount)
         (mirror.follow, mirror.isReserve) = ([try form.line("follow", limit: 2000)], !form["reserve"].isEmpty)

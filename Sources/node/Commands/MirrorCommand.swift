@@ -55,6 +55,7 @@ struct MirrorCommand: AsyncParsableCommand {
         var follow: [String] = []
 
         @Option(
+            parsing: .unconditional,
             help: ArgumentHelp(
                 "Where it answers, if it is behind a CDN: a country such as DE, or 52.52,13.40.", valueName: "place"))
         var location: String?

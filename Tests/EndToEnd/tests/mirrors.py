@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import time
@@ -287,7 +288,7 @@ def troubles(scene: Scene) -> None:
     project = Project(scene)
     node, expect = project.node, scene.expect
     wall = f"if ($http_user_agent ~ Mozilla) {{ rewrite ^ /puzzle; }} location = /puzzle {{ {PARKED} }}"
-    for rules, words in {wall: "wall", "default_type text/plain;": "as text/plain"}.items():
+    for rules, words in {wall: "wall", wall.replace("user_agent ~ Mozilla", "accept ~ html"): "wall", "default_type text/plain;": "as text/plain"}.items():
         project.add(mirror := project.server(rules))
         project.wait_for(mirror)
         expect("a browser; `status`", (project.server_for({"User-Agent": "Mozilla/5.0"}), words in node.succeed("status")), (project.here, True))
@@ -326,6 +327,21 @@ def pausing(scene: Scene) -> None:
         expect("  and the file", "<title>app.zip" in page, True)
 
 
+def filling(scene: Scene) -> None:
+    """Readers have spent their part of the share, and a mirror still gets a release, once."""
+    project = Project(scene)
+    node, mirror = project.node, project.server()
+    key = re.search(r"Potluck-Mirror: (\w+)", project.add(mirror))[1]
+    node.succeed("allowance", "--share", "50MB")
+    project.files |= {name: write(project.root / name, length) for name, length in {"new.zip": 3 * LENGTH, "style.css": 9000, "SHA256SUMS": 90}.items()}
+    node.succeed("post", "--as", "project/", str(project.root))
+    readers = (Visitor(node, {"X-Forwarded-For": f"91.{number}.0.1"}) for number in range(30))
+    scene.expect("readers are refused in the end", [reader.request("GET", "/project/new.zip").status for reader in readers][-1], 503)
+    visitor = Visitor(node, {"Potluck-Mirror": key, "X-Forwarded-For": "198.51.100.9"})
+    statuses = [visitor.request(method, f"/project/{name}").status for name in ("style.css", "new.zip") for method in ("HEAD", "GET")]
+    scene.expect("the mirror's requests; a second download", (statuses, visitor.request("GET", "/project/new.zip").status), ([200] * 4, 503))
+
+
 def many_files(scene: Scene) -> None:
     """Adding a mirror costs the same for any number of files."""
     project = Project(scene, is_source=True)
@@ -344,6 +360,6 @@ def many_files(scene: Scene) -> None:
 
 SCENES = [
     *separate(setup, named(failing, counting, withdrawing, staying_here, odd_servers, amounts, restored_amounts, resuming, billed), "nginx"),
-    *separate(setup, named(troubles, pausing), "nginx"),
+    *separate(setup, named(troubles, pausing, filling), "nginx"),
     *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
 ]
