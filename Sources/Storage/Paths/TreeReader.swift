@@ -146,6 +146,13 @@ public struct TreeReader: Sendable {
     }
 
     private func read<Value>(_ body: (GRDB.Database) throws -> Value) throws(StorageError) -> Value {
-        do { return try queue.read(body) } catch { throw StorageError(error, path: path) }
+        do {
+            // The connection cannot write anyway, and `read` would have all statements prepared anew.
+            return try queue.inDatabase { database in
+                try database.run("BEGIN", [])
+                defer { try? database.run("COMMIT", []) }
+                return try body(database)
+            }
+        } catch { throw StorageError(error, path: path) }
     }
 }
