@@ -21,6 +21,11 @@ public final class Watched<Value: Sendable>: Sendable {
         }
     }
 
+    /// For frequent changes that nobody waits for.
+    public func changeQuietly<Result: Sendable>(_ body: (inout Value) -> Result) -> Result {
+        state.withLock { body(&$0.value) }
+    }
+
     /// Returns when the condition has held, when the time is over, or when the task is cancelled.
     public func wait(atMost limit: Duration, until condition: @escaping @Sendable (Value) -> Bool) async {
         await wait(until: condition) { try await Task.sleep(for: limit) }

@@ -12,7 +12,7 @@ import Testing
         var version: UInt64? = 1
         var date: UInt64 = 0
         var (isUp, isParked, cheatsBrowsers) = (true, false, false)
-        var isWalled = false
+        var (isWalled, hasAll) = (false, false)
         /// Its answer to a request within half a second of the last one.
         var refusal: MirrorAnswer?
         var requests: [MirrorRequest] = []
@@ -24,7 +24,8 @@ import Testing
             requests.append(request)
             if let refusal, isHasty { return refusal }
             guard isUp else { return .silent("nothing listens there") }
-            guard let version, !isParked, request.copy != .root else { return .fault(isParked ? .page : .missing) }
+            guard let version = hasAll ? request.copy.file.bytes.words.0 : version, !isParked, request.copy != .root
+            else { return .fault(isParked ? .page : .missing) }
             let mark = version + 1000 * date
             let isRight = version == request.copy.file.bytes.words.0 && !(cheatsBrowsers && request.kind == .wholeAudit)
             var found = MirrorVersion(mark: mark)
@@ -39,7 +40,7 @@ import Testing
     private var now = Instant.zero
     private var version: UInt64 = 1
     private var (place, isBrowser) = (Place?.none, false)
-    private var remaining = ByteCount.gigabytes(1)
+    private var (remaining, takesAny) = (ByteCount.gigabytes(1), false)
 
     private var trouble: MirrorFault? { mirrors.all[0].holder.mirror?.copies.trouble(at: now)?.fault }
 
@@ -75,6 +76,7 @@ import Testing
         var read = Mirrors.Read(of: file, at: path)
         (read.share, read.remaining, read.since, read.reader) = (.gigabytes(1), remaining, Int64(version), reader)
         (read.isSecure, read.place, read.isBrowser) = (true, place, isBrowser)
+        read.takesAny = takesAny
         return (0..<count).count { _ in
             for turn in servers.indices {
                 read.size = turn == 0 ? size : .zero
@@ -230,6 +232,34 @@ import Testing
         run(seconds: 21)
         read()
         #expect(read(3) == 3 && mirrors.all[0].holder.mirror?.copies.unfitForBrowsers == nil)
+    }
+
+    @Test mutating func `are asked about twice a second, however many files a crowd wants`() {
+        add()
+        servers[0].hasAll = true
+        func crowd() -> Int {
+            (UInt64(1)...20).reduce(0) { sum, number in
+                (version, servers[0].version) = (number, number)
+                return sum + read(of: "project/\(number).zip")
+            }
+        }
+        for _ in 0..<3 { _ = crowd() }
+        let (began, before) = (now, servers[0].count(.probe))
+        #expect((0..<10).allSatisfy { _ in crowd() == 20 })
+        #expect(Double(servers[0].count(.probe) - before) <= 2.1 * (now - began).inSeconds)
+        servers[0].isUp = false
+        now = now + .seconds(1)
+        #expect(crowd() == 0)
+    }
+
+    @Test mutating func `beyond three good ones are left alone, until one of these fails`() {
+        add(count: 5)
+        for index in 0..<5 { mirrors.all[index].holder.mirror?.place = Place(index < 3 ? "50,10" : "35,139") }
+        (place, takesAny) = (Place("50,10"), true)
+        #expect(read(10) == 10 && servers.map { $0.count(.check) } == [1, 1, 1, 0, 0])
+        servers[0].isUp = false
+        run(seconds: 2)
+        #expect(read(10) == 10 && servers.map { $0.count(.check) } == [1, 1, 1, 1, 1])
     }
 
     @Test mutating func `in reserve are not checked while the share is ample`() {

@@ -27,6 +27,7 @@ public struct MirrorWish: Sendable {
     public var remaining = ByteCount.zero
     public var reader: UInt64?
     public var (isForList, isSecure, hasReferrer, isBrowser) = (false, false, false, false)
+    public var takesAny = false
     public var client: IPAddress?
     /// See `MirrorSettings.key`.
     public var key: String?

@@ -76,6 +76,7 @@ extension MirrorWish {
         hasReferrer = head.has("referer") && !head.has("accept-language")
         client = gate.reader.client
         isBrowser = head.value(of: "user-agent")?.hasPrefix("Mozilla") == true
+        takesAny = !isForList && size > .zero && ReaderNeeds(self, resource, head).areNone
         if gate.isLimited { reader = gate.reader.address }
     }
 }
@@ -105,6 +106,10 @@ private struct ReaderNeeds {
         known = head.value(of: "if-modified-since").flatMap(HTTPDate.second)
         wantsRange = head.has("range")
         isScript = head.has("origin") || head.value(of: "sec-fetch-mode") == "cors" && head.has("sec-fetch-site")
+    }
+
+    var areNone: Bool {
+        validator == nil && known == nil && sameDate == nil && !mayHaveCutFile && !wantsRange && !isScript
     }
 
     /// - Parameter version: nil while the mirror is being checked.

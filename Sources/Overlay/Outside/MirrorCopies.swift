@@ -194,7 +194,7 @@ public struct MirrorCopies: Sendable {
 
     // MARK: Answers
 
-    /// - Returns: whether a fault has begun or ended, so that other files deserve a look.
+    /// - Returns: whether a fault or a wall has begun or ended, so that other files deserve a look.
     mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) -> Bool {
         running.removeAll { $0 == request }
         guard var entry = entries[request.copy] else { return false }
@@ -205,7 +205,7 @@ public struct MirrorCopies: Sendable {
             if request.kind == .probe { probe(request.copy, isWanted: true) } else { checks.append(request.copy) }
             return false
         }
-        let before = entry.fault
+        let (before, wasWalled) = (entry.fault, entry.seen?.isWalled == true)
         switch request.kind {
         case .probe: take(answer, to: request, into: &entry, at: now)
         case .check, .wholeCheck: take(checked: answer, into: &entry, at: now)
@@ -221,6 +221,7 @@ public struct MirrorCopies: Sendable {
         }
         entries[request.copy] = entry
         return (before == nil) != (entry.fault == nil) && lostInARow <= Self.telling
+            || wasWalled != (entry.seen?.isWalled == true)
     }
 
     private mutating func take(

@@ -39,7 +39,7 @@ public struct Mirrors: Sendable {
             }
         }
 
-        fileprivate func offer(of copy: Copy, for read: Read, at now: Instant) -> Offer? {
+        fileprivate func offer(of copy: Finding, for read: Read, at now: Instant) -> Offer? {
             let isLate = holder.isLate(at: now)
             guard holder.report != nil, isMeant(for: read), !isLate || read.isScarce && !read.isForList,
                 hasHTTPS || !read.isSecure, takesReferrers || !read.hasReferrer,
@@ -47,16 +47,25 @@ public struct Mirrors: Sendable {
                 holder.mirror?.amount.suffices(for: read.reader, ofFileWith: read.length) == true
             else { return nil }
             if read.isBrowser, case .right(let version) = copy.state, !version.suitsBrowsers { return nil }
-            let kilometres = read.place.flatMap { holder.mirror?.place?.distance(to: $0) }
             return Offer(
                 id: holder.id, copy: copy.copy, state: copy.state,
                 isReserve: isReserve || isLate || holder.mirror?.slowness != nil, index: copy.index,
-                zone: kilometres.map { Int($0 / Mirrors.zoneKilometres) } ?? Mirrors.unknownZone)
+                zone: copy.zone)
         }
     }
 
-    /// The file of a `Read` at the mirror with this position.
-    fileprivate typealias Copy = (index: Int, copy: MirrorCopy, state: MirrorCopies.State)
+    /// What is known of the file of a `Read` at the mirror with this position.
+    fileprivate struct Finding {
+        let index: Int
+        let zone: Int
+        let copy: MirrorCopy
+        let state: MirrorCopies.State
+        var miss: MirrorMiss?
+        var offer: Offer?
+    }
+
+    /// Positions in `all` with their `Offer.zone`, the nearest first.
+    private typealias Ranking = [(index: Int, zone: Int)]
 
     /// A request for a public file.
     public struct Read: Sendable {
@@ -80,6 +89,8 @@ public struct Mirrors: Sendable {
         public var (share, remaining) = (ByteCount.zero, ByteCount.zero)
         /// Whether the reader wants a list of holders. Its downloads cannot be counted.
         public var isForList = false
+        /// Whether any version of the file will do. If so, the mirrors beyond a few good ones are left out.
+        public var takesAny = false
 
         public init(of file: RoutingFile, at path: String) {
             (self.file, length, publisher, self.path, size) = (file.id, file.length, file.publisher, path, file.length)
@@ -113,8 +124,14 @@ public struct Mirrors: Sendable {
     private static let zoneKilometres = 1500.0
     /// That of a mirror whose place is unknown.
     private static let unknownZone = 6
+    /// A reader who takes any version is offered so many good mirrors, and all that are as near.
+    private static let choices = 3
+    private static let rankingLimit = 1024
 
     public var all: [Entry] = []
+    /// By the reader's place, while the mirrors have `rankedPlaces`.
+    private var rankings: [Place?: Ranking] = [:]
+    private var rankedPlaces: [Place?] = []
 
     public init() {}
 
@@ -130,14 +147,19 @@ public struct Mirrors: Sendable {
     /// - Returns: the `offers` from now on, and whether a mirror has a new request.
     @discardableResult
     public mutating func note(_ read: Read, at now: Instant) -> (offers: [Offer], hasRequest: Bool) {
-        let copies = copies(for: read)
-        for (index, copy, state) in copies where read.size > .zero && !read.isForList && all[index].isMeant(for: read) {
-            guard let miss = all[index].miss(of: read, in: state) else { continue }
+        if !hasRankedPlaces || rankings.count >= Self.rankingLimit {
+            (rankings, rankedPlaces) = ([:], all.map { $0.holder.mirror?.place })
+        }
+        if rankings[read.place] == nil { rankings[read.place] = ranking(from: read.place) }
+        let findings = findings(for: read, at: now)
+        for place in findings.indices where read.size > .zero && !read.isForList {
+            guard let miss = findings[place].miss else { continue }
+            let (index, copy) = (findings[place].index, findings[place].copy)
             all[index].holder.mirror?.missed[miss, default: 0] += 1
             if miss == .lacking { all[index].holder.mirror?.copies.noteMiss(of: copy) }
             if miss == .browser { all[index].holder.mirror?.copies.noteBrowser(keptFrom: copy, at: now) }
         }
-        let offers = copies.compactMap { all[$0.index].offer(of: $0, for: read, at: now) }
+        let offers = findings.compactMap(\.offer)
         var (holders, hasRequest) = (Int64(offers.count { $0.forRouter != nil && !$0.isReserve }), false)
         // Each file begins at another mirror.
         let ranks = offers.map {
@@ -165,28 +187,55 @@ public struct Mirrors: Sendable {
 
     /// The mirrors of the file that answer, with what is known of their copies.
     public func offers(for read: Read, at now: Instant) -> [Offer] {
-        copies(for: read).compactMap { all[$0.index].offer(of: $0, for: read, at: now) }
+        findings(for: read, at: now).compactMap(\.offer)
     }
 
     /// All mirrors of the file, whether or not they get readers.
     public func states(for read: Read) -> [(id: NodeID, copy: MirrorCopy, state: MirrorCopies.State)] {
-        copies(for: read).map { (all[$0.index].holder.id, $0.copy, $0.state) }
+        findings(for: read, at: .zero).map { (all[$0.index].holder.id, $0.copy, $0.state) }
     }
 
-    private func index(of id: NodeID) -> Int? { all.indices.first { all[$0].holder.id == id } }
+    private func index(of id: NodeID) -> Int? {
+        let all = all.span
+        return all.indices.first { all[$0].holder.id == id }
+    }
 
-    private func copies(for read: Read) -> [Copy] {
+    private var hasRankedPlaces: Bool {
+        let all = all.span
+        return all.count == rankedPlaces.count
+            && all.indices.allSatisfy { all[$0].holder.mirror?.place == rankedPlaces[$0] }
+    }
+
+    private func ranking(from place: Place?) -> Ranking {
+        all.indices.map { index in
+            let kilometres = place.flatMap { all[index].holder.mirror?.place?.distance(to: $0) }
+            return (index, kilometres.map { Int($0 / Self.zoneKilometres) } ?? Self.unknownZone)
+        }.sorted { ($0.zone, $0.index) < ($1.zone, $1.index) }
+    }
+
+    private func findings(for read: Read, at now: Instant) -> [Finding] {
+        let ranking = (hasRankedPlaces ? rankings[read.place] : nil) ?? ranking(from: read.place)
+        let all = all.span
         // Most mirrors have the same folder.
-        var (folder, copy) = ("", MirrorCopy?.none)
-        return all.indices.compactMap { index in
-            guard all[index].publisher == read.publisher else { return nil }
+        var (folder, copy, findings, good) = ("", MirrorCopy?.none, [Finding](), 0)
+        for (index, zone) in ranking where all[index].publisher == read.publisher {
+            if read.takesAny, good >= Self.choices, zone != findings.last?.zone { break }
             if all[index].folder != folder {
                 folder = all[index].folder
                 let rest = String(decoding: read.path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
                 copy = read.path.utf8.starts(with: folder.utf8) ? MirrorCopy(read.file, of: read.length, at: rest) : nil
             }
-            return copy.map { (index, $0, all[index].holder.mirror?.copies.state(of: $0) ?? .unchecked) }
+            guard let copy else { continue }
+            let state = all[index].holder.mirror?.copies.state(of: copy) ?? .unchecked
+            var finding = Finding(index: index, zone: zone, copy: copy, state: state)
+            finding.miss = all[index].isMeant(for: read) ? all[index].miss(of: read, in: state) : nil
+            finding.offer = all[index].offer(of: finding, for: read, at: now)
+            if finding.miss == nil, let offer = finding.offer?.forRouter, offer.isChecked, !offer.isReserve {
+                good += 1
+            }
+            findings.append(finding)
         }
+        return findings
     }
 
     /// - Parameter offers: those of this moment, if the caller has them.

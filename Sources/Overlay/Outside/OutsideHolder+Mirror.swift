@@ -76,14 +76,16 @@ extension OutsideHolder {
     /// Call this when the router has chosen the mirror. The reader then waits until `isConfirmed` knows.
     /// - Returns: the time from which a probe counts for this reader.
     public mutating func confirm(_ copy: MirrorCopy, at now: Instant) -> Instant {
-        let since = mirror?.pace.earliestProbe(at: now) ?? now
+        let since = mirror?.pace.earliestProbe(of: copy.file, at: now) ?? now
         if isConfirmed(copy, since: since) == nil { mirror?.copies.probe(copy, isWanted: true) }
         return since
     }
 
     /// Whether the mirror still has the version that was checked; nil until a probe has shown that.
-    public func isConfirmed(_ copy: MirrorCopy, since: Instant) -> Bool? {
-        guard report != nil, case .right = mirror?.copies.state(of: copy) else { return false }
+    public func isConfirmed(_ copy: MirrorCopy, since: Instant, forBrowser: Bool = false) -> Bool? {
+        guard report != nil, case .right(let version) = mirror?.copies.state(of: copy),
+            version.suitsBrowsers || !forBrowser
+        else { return false }
         return mirror?.pace.counts(mirror?.copies.probeTime(of: copy), since: since)
     }
 
@@ -150,12 +152,13 @@ extension OutsideHolder {
     mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) {
         let (wasSlow, answer) = (mirror?.slowness != nil, mirror?.pace.meaning(of: answer, to: request) ?? answer)
         switch answer {
-        case .found, .fault: if request.kind == .probe { mirror?.pace.note(answerTime: now - request.began) }
+        case .found, .fault: if request.kind == .probe { mirror?.pace.note(answerTo: request, at: now) }
         case .limited: mirror?.pace.limitedAt = now
         case .silent, .busy, .inconclusive: break
         }
         if mirror?.copies.end(request, with: answer, at: now) == true || !wasSlow && mirror?.slowness != nil {
             (changedAt, contactDue) = (now, min(contactDue, now + .seconds(2)))
+            mirror?.pace.changedAt = now
         }
         if request.kind == .wholeAudit { audits.endWhole(at: now) }
         var speed: LineSpeed?

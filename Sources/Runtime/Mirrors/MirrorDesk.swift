@@ -46,7 +46,7 @@ final class MirrorDesk: MirrorBackend {
         let end = roster.now + (wish.size > .zero ? Mirrors.timeout(for: read) : .zero)
         var links: [MirrorLink] = []
         while true {
-            let (isWaiting, hasRequest) = roster.state.withLock { state in
+            let (isWaiting, hasRequest) = roster.state.changeQuietly { state in
                 let (offers, hasRequest) = state.machines.note(read, at: roster.now)
                 links = state.links(to: offers)
                 return (state.machines.isWorthWaiting(read, among: offers, at: roster.now), hasRequest)
@@ -70,7 +70,7 @@ final class MirrorDesk: MirrorBackend {
         guard await confirm(offer, for: wish) else { return false }
         let admit = { (holder: inout OutsideHolder) in holder.admit(wish.reader, for: wish.size, of: offer.copy) }
         // Without an amount, the router learns nothing from this.
-        let unlimited = roster.state.withLock {
+        let unlimited = roster.state.changeQuietly {
             $0.settings[offer.id]?.amount == nil ? $0.machines.change(offer.id, admit) : nil
         }
         guard unlimited == nil, roster.change(offer.id, admit) == true else { return unlimited == true }
@@ -79,7 +79,7 @@ final class MirrorDesk: MirrorBackend {
 
     func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)? {
         guard let client = wish.client, wish.file.publisher == roster.own else { return nil }
-        let asking = roster.state.withLock { state in
+        let asking = roster.state.changeQuietly { state in
             state.settings.filter {
                 $1.key != nil && $1.key == wish.key || state.addresses[$0]?.contains(client) == true
             }
@@ -134,7 +134,7 @@ final class MirrorDesk: MirrorBackend {
         read.doubtedBefore =
             file.publisher == roster.own ? library.doubtedDate(at: path, length: file.length, since: read.since) : .max
         (read.isSecure, read.hasReferrer) = (wish.isSecure, wish.hasReferrer)
-        read.isBrowser = wish.isBrowser
+        (read.isBrowser, read.takesAny) = (wish.isBrowser, wish.takesAny)
         if let client = wish.client {
             (read.place, read.country) = (locator.place(of: client), locator.country(of: client)?.uppercased() ?? "")
             read.family = AddressFamilies(client)
@@ -146,27 +146,23 @@ final class MirrorDesk: MirrorBackend {
     func forgetPaths() { paths.withLock { $0 = [:] } }
 
     private func confirm(_ offer: Mirrors.Offer, for wish: MirrorWish) async -> Bool {
-        let result = { @Sendable (holder: OutsideHolder?, since: Instant) -> Bool? in
-            guard let isConfirmed = holder?.isConfirmed(offer.copy, since: since) else { return nil }
-            guard isConfirmed, case .right(let version) = holder?.mirror?.copies.state(of: offer.copy) else {
-                return false
-            }
-            return version.suitsBrowsers || !wish.isBrowser
-        }
-        let begun = roster.state.withLock { state in
+        let begun = roster.state.changeQuietly { state in
             state.machines.change(offer.id) { holder in
                 let since = holder.confirm(offer.copy, at: roster.now)
-                return (since: since, patience: holder.probePatience, result: result(holder, since))
+                let result = holder.isConfirmed(offer.copy, since: since, forBrowser: wish.isBrowser)
+                return (since: since, patience: result == nil ? holder.probePatience : .zero, result: result)
             }
         }
         guard let begun, begun.result == nil else { return begun?.result == true }
         roster.worker.wake()
         // The router has chosen it although it is late or slow, so the reader has nowhere else to go.
         let isLast = offer.isReserve && wish.remaining < wish.size
-        await roster.state.wait(atMost: isLast ? OutsideHolder.longestProbe : begun.patience) {
-            result($0.machines[offer.id], begun.since) != nil
+        let result = { @Sendable (state: MirrorRoster.State) -> Bool? in
+            guard let holder = state.machines[offer.id] else { return false }
+            return holder.isConfirmed(offer.copy, since: begun.since, forBrowser: wish.isBrowser)
         }
-        return roster.state.withLock { result($0.machines[offer.id], begun.since) == true }
+        await roster.state.wait(atMost: isLast ? OutsideHolder.longestProbe : begun.patience) { result($0) != nil }
+        return roster.state.changeQuietly { result($0) == true }
     }
 
     private func path(for wish: MirrorWish) async -> String? {

@@ -170,7 +170,7 @@ final class MirrorRoster: Sendable {
 
     /// Returns when all that was counted against the mirror's limit is on the disk; false if that fails.
     func secureAmount(of id: NodeID) async -> Bool {
-        let isStored = state.withLock { state in
+        let isStored = state.changeQuietly { state in
             guard state.settings[id]?.amount != nil else { return true }
             noteAmounts(in: &state)
             return state.ledger.bounds == state.storedBounds
