@@ -2,7 +2,7 @@ public import Overlay
 public import Primitives
 public import Routing
 
-/// Knows the plain web servers that have copies of files. See Sources/Decisions/0071-Mirrors.md.
+/// Knows the plain web servers that have copies of files. See Sources/Design/Outside.md#mirrors.
 public protocol MirrorBackend: Sendable {
     /// Whether `links` may find any. Called on the event loop.
     /// - Parameter path: nil if the reader has not asked for one.
@@ -10,7 +10,8 @@ public protocol MirrorBackend: Sendable {
     /// Has the file checked at its mirrors, and may wait a moment for that. Nil if it has no mirrors at all.
     func links(for wish: MirrorWish) async -> [MirrorLink]?
     /// Finds out whether the mirror still has the file, and counts the reader if so.
-    func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool
+    /// - Returns: nil if that is done, or else the work that tells.
+    func admit(_ wish: MirrorWish, to link: MirrorLink) -> (@Sendable () async -> Bool)?
     /// Nil unless a mirror itself asks, for a file that it has not yet had from this node. The result takes the bytes that were sent.
     func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)?
 }

@@ -126,9 +126,8 @@ extension Connection {
 
     /// A mirror sends no reader back, so it is asked first. If it fails, another holder is chosen.
     func redirect(_ request: FileRequest, to link: MirrorLink, for wish: MirrorWish) {
-        ask(isOftenAtHand: true) { [backend = services.mirrors] in
-            await backend?.admit(wish, to: link) == true
-        } then: { connection, isAdmitted in
+        guard let admission = services.mirrors?.admit(wish, to: link) else { return send(request, to: link) }
+        ask(admission) { connection, isAdmitted in
             guard !isAdmitted else { return connection.send(request, to: link) }
             connection.current.mirrors?.doubt(link)
             connection.serveReader(request)

@@ -19,6 +19,9 @@ final class MirrorDesk: MirrorBackend {
     /// A request for a few bytes counts as so many of a mirror's own download.
     private static let leastCopied: Int64 = 16_384
 
+    /// Whether a probe counts for a reader; nil if the next one has to tell.
+    private typealias Confirmation = (result: Bool?, since: Instant, patience: Duration)
+
     let roster: MirrorRoster
     private let locator: AddressLocator
     /// How much of each file each mirror has fetched as a copy, by a hash of both.
@@ -28,6 +31,8 @@ final class MirrorDesk: MirrorBackend {
     private let allowance: LockedAllowance
     /// For the files that were asked for by their own links.
     private let paths = Mutex<[FileID: (found: [String], until: Instant)]>([:])
+    /// For the path by which each file was last asked for: its stored form, or nil if such a file never comes from a mirror.
+    private let suitable = Mutex<[FileID: (asked: String, name: String, path: String?)]>([:])
 
     init(of runner: NodeRunner) throws {
         (roster, library, budgets, allowance) = (
@@ -60,21 +65,32 @@ final class MirrorDesk: MirrorBackend {
         }
         guard wish.isForList else { return links }
         return await withTaskGroup(of: MirrorLink?.self) { [links] group in
-            for link in links { group.addTask { await self.confirm(link.offer, for: wish) ? link : nil } }
+            for link in links {
+                let begun = roster.state.changeQuietly { confirm(link.offer, for: wish, in: &$0) }
+                group.addTask { await self.finish(begun, of: link.offer, for: wish) ? link : nil }
+            }
             return await group.reduce(into: []) { if let link = $1 { $0.append(link) } }
         }
     }
 
-    func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool {
+    func admit(_ wish: MirrorWish, to link: MirrorLink) -> (@Sendable () async -> Bool)? {
         let offer = link.offer
-        guard await confirm(offer, for: wish) else { return false }
-        let admit = { (holder: inout OutsideHolder) in holder.admit(wish.reader, for: wish.size, of: offer.copy) }
-        // Without an amount, the router learns nothing from this.
-        let unlimited = roster.state.changeQuietly {
-            $0.settings[offer.id]?.amount == nil ? $0.machines.change(offer.id, admit) : nil
+        let admit = { @Sendable (holder: inout OutsideHolder) in
+            holder.admit(wish.reader, for: wish.size, of: offer.copy)
         }
-        guard unlimited == nil, roster.change(offer.id, admit) == true else { return unlimited == true }
-        return await roster.secureAmount(of: offer.id)
+        let begun = roster.state.changeQuietly { state -> Confirmation? in
+            let begun = confirm(offer, for: wish, in: &state)
+            // Without an amount, nothing has to be stored, and the router learns nothing.
+            let isDone = begun.result == true && state.settings[offer.id]?.amount == nil
+            return isDone && state.machines.change(offer.id, admit) == true ? nil : begun
+        }
+        guard let begun else { return nil }
+        return { [self] in
+            guard await finish(begun, of: offer, for: wish), roster.change(offer.id, admit) == true else {
+                return false
+            }
+            return await roster.secureAmount(of: offer.id)
+        }
     }
 
     func beginCopy(for wish: MirrorWish) -> (@Sendable (Int64) -> Void)? {
@@ -115,10 +131,7 @@ final class MirrorDesk: MirrorBackend {
     func read(for wish: MirrorWish) async -> Mirrors.Read? {
         let file = wish.file
         guard !file.id.isPrivate, file.permittedServers == .network, !budgets.isLimited(file.id),
-            let path = await path(for: wish),
-            Library.suitsMirrors(path, length: file.length),
-            path.utf8.reversed().starts(with: ("/" + file.name).utf8.reversed())
-                || Library.suitsMirrors(file.name, length: file.length)
+            let asked = await path(for: wish), let path = suitablePath(asked, of: file)
         else { return nil }
         if file.publisher == roster.own {
             guard library.isMirrored(path), library.mayMirror(file.id, of: file.length, at: path) else { return nil }
@@ -145,15 +158,29 @@ final class MirrorDesk: MirrorBackend {
 
     func forgetPaths() { paths.withLock { $0 = [:] } }
 
-    private func confirm(_ offer: Mirrors.Offer, for wish: MirrorWish) async -> Bool {
-        let begun = roster.state.changeQuietly { state in
-            state.machines.change(offer.id) { holder in
-                let since = holder.confirm(offer.copy, at: roster.now)
-                let result = holder.isConfirmed(offer.copy, since: since, forBrowser: wish.isBrowser)
-                return (since: since, patience: result == nil ? holder.probePatience : .zero, result: result)
-            }
+    private func suitablePath(_ asked: String, of file: RoutingFile) -> String? {
+        suitable.withLock { suitable in
+            if let known = suitable[file.id], known.asked == asked, known.name == file.name { return known.path }
+            if suitable.count >= Self.pathLimit { suitable = [:] }
+            let path = TreePath.composed(TreePath.segments(of: asked))
+            let suits = [path, file.name].allSatisfy { Library.suitsMirrors($0, length: file.length) }
+            suitable[file.id] = (asked, file.name, suits ? path : nil)
+            return suits ? path : nil
         }
-        guard let begun, begun.result == nil else { return begun?.result == true }
+    }
+
+    private func confirm(_ offer: Mirrors.Offer, for wish: MirrorWish, in state: inout MirrorRoster.State)
+        -> Confirmation
+    {
+        state.machines.change(offer.id) { holder in
+            let since = holder.confirm(offer.copy, at: roster.now)
+            let result = holder.isConfirmed(offer.copy, since: since, forBrowser: wish.isBrowser)
+            return (result, since, result == nil ? holder.probePatience : .zero)
+        } ?? (false, .zero, .zero)
+    }
+
+    private func finish(_ begun: Confirmation, of offer: Mirrors.Offer, for wish: MirrorWish) async -> Bool {
+        if let result = begun.result { return result }
         roster.worker.wake()
         // The router has chosen it although it is late or slow, so the reader has nowhere else to go.
         let isLast = offer.isReserve && wish.remaining < wish.size
@@ -166,7 +193,7 @@ final class MirrorDesk: MirrorBackend {
     }
 
     private func path(for wish: MirrorWish) async -> String? {
-        if let path = wish.path { return TreePath.composed(TreePath.segments(of: path.text)) }
+        if let path = wish.path { return path.text }
         guard wish.file.publisher == roster.own, roster.hasOwn else { return nil }
         var found = knownPaths(of: wish.file.id)
         if found == nil {
