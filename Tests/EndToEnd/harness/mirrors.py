@@ -18,6 +18,7 @@ http {{
     access_log {folder}/access.log short;
     default_type application/octet-stream;
     {temporary}
+    limit_req_zone $binary_remote_addr zone=each:1m rate=2r/s;
     server {{ listen {listen}; root {folder}/files; {rules} }}
 }}
 """

@@ -55,6 +55,7 @@ LONG_STEPS = {
     "limits": bucket_stores.limits,
     "source_archive": bucket_archives.in_source,
     "store_archive": bucket_archives.in_store,
+    "few_parts": bucket_providers.few_parts,
 }
 
 

@@ -3,8 +3,9 @@
 import os
 from urllib.parse import parse_qs, urlsplit
 
-from harness.bucket_scene import Scene
+from harness.bucket_scene import PART, Scene
 from harness.figures import Skipped
+from harness.network import until
 from harness.s3 import Relay
 
 LENGTH = 100_000
@@ -24,6 +25,24 @@ def host_names(scene: Scene) -> None:
     [node] = scene.network(variables=("NODE_LOG=trace", "unshare", "--mount", "sh", "-c", f'mount --bind {hosts} /etc/hosts && exec "$@"', "sh"))
     scene.set_store(node, endpoint=f"http://s3.test:{scene.proxy.port}")
     scene.figures.expect("files that are not stored", scene.not_stored(scene.post(node, LENGTH)), [])
+
+
+def few_parts(scene: Scene) -> None:
+    """An upload may have 1,000 parts. This file would have more if they were as long as those of short files."""
+    numbers = [0]
+
+    def limit_parts(request: Relay) -> bool:
+        numbers.extend(map(int, parse_qs(urlsplit(request.path).query).get("partNumber", [])))
+        return numbers[-1] > 1000 and refuse(request, 400, "InvalidArgument", "Part number must be an integer between 1 and 1000, inclusive")
+
+    [node], file = scene.network(variables=()), scene.folder / "long.bin"
+    with file.open("wb") as opened:
+        opened.truncate(1008 * PART)
+    scene.proxy.rule = limit_parts
+    scene.set_store(node)
+    link = node.succeed("post", "--replicas=0", str(file))
+    until(1800, lambda: scene.file_id(link) in scene.stored() or max(numbers) > 1000, "the upload ends")
+    scene.figures.expect(f"it is stored in {max(numbers)} parts", scene.file_id(link) in scene.stored(), True)
 
 
 def download_cap(scene: Scene) -> None:
