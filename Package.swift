@@ -185,7 +185,7 @@ let package = Package(
         // C code and C libraries.
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .systemLibrary(name: "CMaxMindDB", pkgConfig: "libmaxminddb", providers: [.apt(["libmaxminddb-dev"])]),
-        // The program has its own copy; see Sources/Decisions/0067-System-libraries.md.
+        // The program has its own copy; see Sources/Design/Program.md#libraries-and-builds.
         .target(
             name: "CLibXML", exclude: ["include/libxml"],
             linkerSettings: [":libxml2.a", "lzma", "z", "m"].map { .linkedLibrary($0) }),

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// One owner's reason for this node to offer a file: a link, a publication, a path, or a file of a source.
-/// See Sources/Decisions/0058-Claims.md.
+/// See Sources/Design/Publishing.md#claims.
 public struct Claim: Equatable, Sendable {
     public enum Owner: Hashable, Comparable, Sendable {
         case account(String)

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// What a node remembers of one playlist of a live stream (RFC 8216). See Sources/Decisions/0082-Live-streams.md.
+/// What a node remembers of one playlist of a live stream (RFC 8216). See Sources/Design/Copies.md#live-streams.
 public struct LivePlaylist: Sendable {
     /// Each address once, the latest last.
     private var viewers: [(address: IPAddress, at: Instant)] = []

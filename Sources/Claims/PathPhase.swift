@@ -1,7 +1,7 @@
 public import Primitives
 
 /// Decides for one path of a source whether a reader gets the known file, waits for the origin, or is refused. All readers
-/// share one question to the origin. See Sources/Decisions/0060-Sources.md.
+/// share one question to the origin. See Sources/Design/Sources.md#origins.
 public struct PathPhase: Equatable, Sendable {
     /// What differs between kinds of origins.
     public struct Timing: Sendable {

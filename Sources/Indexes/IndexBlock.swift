@@ -1,7 +1,7 @@
 import Crypto
 public import Primitives
 
-/// A node of the hash tree that an index is made of. See Sources/Decisions/0062-Indexes.md.
+/// A node of the hash tree that an index is made of. See Sources/Design/Recovery.md#indexes.
 public struct IndexBlock: WireCodable, Equatable, Sendable {
     /// The SHA-256 of a block's bytes.
     public typealias ID = Bytes32

@@ -6,7 +6,7 @@ public import Storage
 import Synchronization
 
 /// Everything that is published at this node: accounts, publications, trees, and the claims that they have on files.
-/// See Sources/Decisions/0058-Claims.md.
+/// See Sources/Design/Publishing.md#claims.
 public final class Library: Sendable {
     public let node = NodeConnection()
     public let uploads: UploadReceiver

@@ -40,7 +40,7 @@ struct Lending: Sendable {
     static let refusalMemory = Duration.seconds(86_400)
 }
 
-/// A node keeps allowance for its own files, and lends the rest. See Sources/Decisions/0049-Lending-allowance.md.
+/// A node keeps allowance for its own files, and lends the rest. See Sources/Design/Fairness.md#lending.
 extension OverlayNode {
     /// The bytes that only readers of this node's own files may take. They can be more than it has left.
     public var kept: ByteCount { lending.withheld.kept }

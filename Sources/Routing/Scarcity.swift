@@ -1,7 +1,7 @@
 import Primitives
 
 /// What a holder's bytes are worth, as time. They are free at a holder whose allowance will last, and dear at one that is running
-/// low. See Sources/Decisions/0049-Lending-allowance.md.
+/// low. See Sources/Design/Fairness.md#lending.
 struct Scarcity {
     /// From 0 to 1.
     private let price: Double

@@ -2,7 +2,7 @@ import Primitives
 import Transport
 
 /// Where an address that was entered on the website may lead: only to what the website's visitors can reach themselves.
-/// See Sources/Decisions/0078-Addresses-from-the-website.md.
+/// See Sources/Design/Publishing.md#addresses-in-forms.
 struct WebsiteConfinement {
     private static let webPorts: [UInt16] = [80, 443]
 

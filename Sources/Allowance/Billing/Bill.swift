@@ -1,7 +1,7 @@
 public import Primitives
 
 /// What the provider has counted in the ledger's period, as far as the node can know. See
-/// Sources/Decisions/0051-The-providers-bill.md.
+/// Sources/Design/Allowance.md#the-providers-bill.
 public struct Bill: Equatable, Sendable {
     /// The provider's figure at one moment, as the owner has entered it.
     public struct Shown: Equatable, Sendable {

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A kind of group to which requests belong. See Sources/Decisions/0070-Groups-of-readers.md.
+/// A kind of group to which requests belong. See Sources/Design/Fairness.md#groups-of-readers.
 public enum ReaderGroup: Int, CaseIterable, Sendable {
     /// One IPv4 address or a /64, and the /24 or /48 around it.
     case address, block

@@ -20,7 +20,7 @@ public struct HoldingPolicy: Equatable, Sendable {
     var lendsSpareDisk: Bool { publisherLimit == nil }
 
     public static let publisherPercents = 1...100 as ClosedRange<Int64>
-    /// See Sources/README.md, *Fairness*.
+    /// See Sources/Design/Fairness.md#disk.
     public static let publisherPercentDefault: Int64 = 10
 
     public init(

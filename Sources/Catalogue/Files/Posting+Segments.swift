@@ -1,6 +1,6 @@
 public import Primitives
 
-// See Sources/Decisions/0082-Live-streams.md.
+// See Sources/Design/Copies.md#live-streams.
 extension Posting {
     /// How long a segment of a live stream stays posted. Players need it for about twice the length of its playlist.
     public static let segmentLifetime = Duration.seconds(200)

@@ -1,6 +1,6 @@
 internal import Primitives
 
-// The readers of a copy that is still filling. See Sources/Decisions/0081-Filling-copies.md.
+// The readers of a copy that is still filling. See Sources/Design/Copies.md#filling-copies.
 extension SwarmDownload {
     /// The fetches from a whole holder with which a copy begins, and to which readers limit it.
     private static let fewestFetches = 2

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The readers who wait for pieces of copies that are still filling. See Sources/Decisions/0081-Filling-copies.md.
+/// The readers who wait for pieces of copies that are still filling. See Sources/Design/Copies.md#filling-copies.
 public struct WaitingReaders<Piece: Equatable & Sendable>: Sendable {
     /// The missing pieces that they wait for, the earliest request first.
     public private(set) var pieces: [Piece] = []

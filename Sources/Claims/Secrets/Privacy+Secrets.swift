@@ -1,4 +1,4 @@
-// The one rule for secrets in posted folders and in the folders of sources. See Sources/Decisions/0077-Secrets-in-folders.md.
+// The one rule for secrets in posted folders and in the folders of sources. See Sources/Design/Publishing.md#secrets.
 extension Privacy {
     /// The reasons that this rule gives. The owner can overrule them.
     public static let secrets: [Privacy] = [.privateKey, .passwords, .database, .privateFolder]

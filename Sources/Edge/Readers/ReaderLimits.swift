@@ -13,7 +13,7 @@ public protocol BlockBackend: Sendable {
     func accept(_ list: BlockList, from publisher: NodeID) async throws(HTTPError)
 }
 
-/// The readers' quotas, counts and blocks, which all event loops share. See Sources/Decisions/0070-Groups-of-readers.md.
+/// The readers' quotas, counts and blocks, which all event loops share. See Sources/Design/Fairness.md#groups-of-readers.
 public final class ReaderLimits: Sendable {
     /// What outlasts a restart.
     public struct Counts: WireCodable, Sendable {

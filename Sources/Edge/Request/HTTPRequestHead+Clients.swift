@@ -3,7 +3,7 @@ import Routing
 import Serving
 import Transport
 
-// What a request means, given the traits of its client. See Sources/Decisions/0076-Resumed-downloads.md for ranges and dates.
+// What a request means, given the traits of its client. See Sources/Design/Serving.md#resumed-downloads for ranges and dates.
 extension HTTPRequestHead {
     private static let segmentEndings = [".ts", ".m4s", ".cmfv", ".cmfa", ".fmp4"]
 

@@ -5,7 +5,7 @@ import Routing
 import Serving
 import Synchronization
 
-/// This node's copy of a file while it is still being fetched, for one reader. See Sources/Decisions/0081-Filling-copies.md.
+/// This node's copy of a file while it is still being fetched, for one reader. See Sources/Design/Copies.md#filling-copies.
 final class FillingCopy: FileBody {
     struct Stuck: Error {}
 

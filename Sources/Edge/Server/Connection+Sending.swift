@@ -226,7 +226,7 @@ extension Connection {
     // MARK: Limits
 
     /// Reserves what the request needs, within the limits for its client. No single client or prefix may take all
-    /// download slots, or the node's whole allowance for a month (Sources/README.md, *Fairness*).
+    /// download slots, or the node's whole allowance for a month (Sources/Design/Fairness.md#groups-of-readers).
     private func reserve(for request: FileRequest) throws(Obstacle) -> ClientReservation {
         if let member = request.signer { return try reserve(for: request, by: member) }
         let prefix = currentReader.prefix

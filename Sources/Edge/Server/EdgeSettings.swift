@@ -69,7 +69,7 @@ public struct EdgeSettings: Sendable {
 
     /// Simultaneous downloads per prefix. Beyond this, clients are asked to retry later. The number is a guess.
     public var prefixRequestLimit = 2048
-    /// Whether the node limits how many bytes one client gets (Sources/README.md, *Fairness*).
+    /// Whether the node limits how many bytes one client gets (Sources/Design/Fairness.md#groups-of-readers).
     public var limitsClients = true
     /// The most request bodies that the server holds for all members together at the same time. Beyond this, members
     /// are asked to retry later.

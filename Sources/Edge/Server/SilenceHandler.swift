@@ -4,7 +4,7 @@ import Primitives
 import Transport
 
 /// Lets the kernel drop the connections that the allowance cannot pay for. Accepting and resetting one costs two packets, which nothing
-/// else would limit. See Sources/Decisions/0016-Reserve-for-error-responses.md.
+/// else would limit. See Sources/Design/Allowance.md#answers-and-silence.
 final class SilenceHandler: ChannelInboundHandler {
     typealias InboundIn = any Channel
 

@@ -1,4 +1,4 @@
-/// Who sends a file that a reader wants from an existing site. See Sources/Decisions/0073-Old-links.md.
+/// Who sends a file that a reader wants from an existing site. See Sources/Design/Sources.md#old-links.
 public enum SiteAnswer: Sendable {
     case node
     /// The file is small, and the source gives it to everybody.

@@ -2,7 +2,7 @@ import NIOCore
 public import Primitives
 public import Transport
 
-/// A reader's request that an existing site's web server has let pass. See Sources/Decisions/0073-Old-links.md.
+/// A reader's request that an existing site's web server has let pass. See Sources/Design/Sources.md#old-links.
 public struct SiteRequest: Sendable {
     /// Shows that it comes from the printed lines.
     public var secret = ""

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// Decides whether the records of this copy of a node count, and where they may be saved. Any start may be that of an older
-/// copy: a backup, a copied directory, or a snapshot of the machine. See Sources/Decisions/0068-Versions.md.
+/// copy: a backup, a copied directory, or a snapshot of the machine. See Sources/Design/Recovery.md#versions.
 ///
 /// The runtime does what `duty` returns, and reports the result as an event. A duty that has failed is simply still there.
 public struct CatchUp: Sendable {

@@ -3,7 +3,7 @@ public import Primitives
 /// Says which of the owner's changes some records have, and so whether they descend from others.
 ///
 /// It is a version vector whose writers are runs of the node, and whose counts are Lamport times. Each run writes under a new
-/// random number, so two runs that begin with the same disk never look like one. See Sources/Decisions/0068-Versions.md.
+/// random number, so two runs that begin with the same disk never look like one. See Sources/Design/Recovery.md#versions.
 public struct Lineage: WireCodable, Equatable, Sendable {
     /// The last change of one run that the records have.
     public struct Step: Codable, Equatable, Sendable {

@@ -6,7 +6,7 @@ import Storage
 import Synchronization
 
 /// Finds the small files that will be replaced before a copy could pay for its messages. Members learn of such a file only if it lasts.
-/// See Sources/Decisions/0058-Claims.md.
+/// See Sources/Design/Publishing.md#claims.
 final class FleetingFiles: Sendable {
     /// A path is restless after so many changes in this time.
     private static let restlessness = (changes: 3, within: Duration.seconds(600))

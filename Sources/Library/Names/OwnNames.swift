@@ -6,7 +6,7 @@ import Operations
 public import Primitives
 import Storage
 
-/// What this node's index of names is made from. See Sources/Decisions/0062-Indexes.md.
+/// What this node's index of names is made from. See Sources/Design/Recovery.md#indexes.
 public struct OwnNames: Sendable {
     fileprivate let records: Records
     fileprivate let snapshot: NodeSnapshot

@@ -6,7 +6,7 @@ import Primitives
 import Storage
 import Transport
 
-// A source whose site hands files over follows that site. See Sources/Decisions/0073-Old-links.md.
+// A source whose site hands files over follows that site. See Sources/Design/Sources.md#old-links.
 extension SourcePaths {
     /// What is known of one path at the site.
     struct AtSite {

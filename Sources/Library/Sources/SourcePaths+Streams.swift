@@ -23,7 +23,7 @@ extension Source {
     }
 }
 
-// The playlists of live streams, which have their segments copied. See Sources/Decisions/0082-Live-streams.md.
+// The playlists of live streams, which have their segments copied. See Sources/Design/Copies.md#live-streams.
 extension SourcePaths {
     struct Stream {
         var playlist = LivePlaylist()

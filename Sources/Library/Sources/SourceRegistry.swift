@@ -8,7 +8,7 @@ import Routing
 public import Storage
 import Synchronization
 
-/// The sources of a node, as its settings name them. See Sources/Decisions/0060-Sources.md.
+/// The sources of a node, as its settings name them. See Sources/Design/Sources.md#origins.
 public final class SourceRegistry: Sendable {
     /// The most posted files of all sources. Beyond this, and after `idleLimit`, those that were read longest ago end.
     private static let fileLimit = 10_000

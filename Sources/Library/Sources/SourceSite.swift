@@ -5,7 +5,7 @@ import Primitives
 import Synchronization
 import Transport
 
-/// The existing site that hands a source's files over. See Sources/Decisions/0073-Old-links.md.
+/// The existing site that hands a source's files over. See Sources/Design/Sources.md#old-links.
 struct SourceSite: Codable, Hashable, Sendable {
     /// See `SiteRequest`.
     let host: String

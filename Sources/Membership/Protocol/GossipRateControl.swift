@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Limits the cost of gossip (Sources/README.md, *Frugality*). A member's share (the monthly traffic that it grants the
+/// Limits the cost of gossip (Sources/Design/Gossip.md#spreading-news). A member's share (the monthly traffic that it grants the
 /// network) determines its pulse interval. The shares of all members determine how often each member may sign a status.
 ///
 /// A quarter of the gossip budget is for pulses, and a quarter for statuses. The other half is for all other traffic:

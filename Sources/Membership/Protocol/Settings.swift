@@ -6,7 +6,7 @@ extension MembershipProtocol {
         /// The interval between pulses to each neighbour; nil if the node derives the interval from its allowance for
         /// gossip.
         public var pulse: Duration?
-        /// The number of neighbours that a node chooses (Sources/README.md, *Views*): a third near members, a third
+        /// The number of neighbours that a node chooses (Sources/Design/Gossip.md#spreading-news): a third near members, a third
         /// distant ones, a third random ones.
         public var viewLimit = 6
         /// The most members that get pulses from this node because they have chosen it as a neighbour. On average, a
@@ -19,9 +19,9 @@ extension MembershipProtocol {
         /// The distance to a current near neighbour is multiplied by this factor, so that a slightly nearer member does
         /// not replace that neighbour.
         public var viewHysteresis = 0.8
-        /// The most members in the table, without this node (Sources/README.md, *Views*).
+        /// The most members in the table, without this node (Sources/Design/Gossip.md#spreading-news).
         public var memberLimit = 10_000
-        /// The number of failure votes after which a member counts as dead (Sources/README.md, *Liveness*). If fewer
+        /// The number of failure votes after which a member counts as dead (Sources/Design/Gossip.md#failure). If fewer
         /// members can vote, all of them must vote.
         public var quorum = 3
         /// The maximum number of votes kept against one member. It is above `quorum`, because some votes may not count:
@@ -76,7 +76,7 @@ extension MembershipProtocol {
         public var rowDatagramLimit = 8
 
         /// News older than this is quiet: it should have reached all members, and neighbours compare their hashes of it
-        /// (Sources/README.md, *Pulse*).
+        /// (Sources/Design/Gossip.md#spreading-news).
         public var quietAge: Duration = .seconds(600)
         /// If two neighbours' hashes of all quiet news differ this many times in a row, the neighbours compare a hash
         /// for each bucket of members.
@@ -96,7 +96,7 @@ extension MembershipProtocol {
         /// Used instead of `movedAge` for the statuses of the first twenty minutes, in which the coordinate is learned.
         public var firstMovedAge: Duration = .seconds(600)
         /// The time between probes of random members that are not neighbours. Their round trips improve the coordinate,
-        /// because the neighbours may all be in similar places (Sources/README.md, *Coordinates*).
+        /// because the neighbours may all be in similar places (Sources/Design/Routing.md#distance).
         public var farSpacing: Duration = .seconds(3600)
         /// The time between attempts until `firstFarCount` probes are answered, and the pause after each of these answers.
         /// `firstFarCount` is twice the number of neighbours that `Vivaldi` keeps for the coordinate. Together, these probes

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// A member's signed wish that its whole network move into another one. A network gets a new founder in the same way: it
-/// moves into the network that this member founds. See Sources/Decisions/0066-Moving-a-network.md.
+/// moves into the network that this member founds. See Sources/Design/Trust.md#moving-a-network.
 public struct MoveVote: Statement {
     public static let context = "potluck move 1"
 

@@ -2,7 +2,7 @@ public import Membership
 public import Primitives
 
 /// A time that has certainly come: the last one that NTP or a neighbour has confirmed, plus the node's uptime since, also in later runs.
-/// Only what has expired by then is deleted. See Sources/Decisions/0013-Clock-checks.md.
+/// Only what has expired by then is deleted. See Sources/Design/Allowance.md#clocks.
 public struct KnownTime: Sendable {
     /// A clock that nobody can confirm, and that nobody has corrected for so long, is taken for right.
     static let probation = Duration.seconds(7 * 86_400)

@@ -4,7 +4,7 @@ import Primitives
 import Routing
 
 /// Learns how fast and how busy the lines of this node and of the holders of its readers' files are. Reports travel
-/// only between the two nodes concerned, and only while there are readers. See Sources/Decisions/0057-Lines.md.
+/// only between the two nodes concerned, and only while there are readers. See Sources/Design/Routing.md#lines.
 struct Lines: Sendable {
     enum Action: Equatable {
         case send(LineMessage, to: NodeID)

@@ -1,7 +1,7 @@
 public import Primitives
 public import Routing
 
-/// What has become of the readers whom this node has sent to one holder. See Sources/Decisions/0069-Reach.md.
+/// What has become of the readers whom this node has sent to one holder. See Sources/Design/Routing.md#reach.
 ///
 /// Counts only raise a suspicion, since any client can ignore a redirect or cancel. The proof is that this node's own downloads
 /// fail there, or that real readers come back.

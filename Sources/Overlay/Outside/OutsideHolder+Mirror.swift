@@ -2,7 +2,7 @@ public import Primitives
 public import Routing
 
 // A mirror cannot be told anything, and reports nothing. Readers cause its checks, and its report is what those have shown.
-// See Sources/Decisions/0071-Mirrors.md.
+// See Sources/Design/Outside.md#mirrors.
 extension OutsideHolder {
     public struct Mirror: Sendable {
         public var amount: MirrorAmount

@@ -3,7 +3,7 @@ public import Primitives
 public import Routing
 
 /// A publisher's dealings with one holder outside its network: when it is asked, given files, audited and measured, and what the
-/// router knows of it. It is a supporter, or a `Mirror`. See Sources/Decisions/0065-Supporters.md.
+/// router knows of it. It is a supporter, or a `Mirror`. See Sources/Design/Outside.md#supporters.
 ///
 /// The caller asks for the `next` step, carries it out, and gives the result to `handle`, until there is none. It does so every second,
 /// and when the holder is `wanted`.

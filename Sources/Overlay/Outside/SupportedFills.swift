@@ -2,7 +2,7 @@ public import Catalogue
 public import Primitives
 public import Routing
 
-/// The copies that a supporter has begun, and the part that it fetches next. See Sources/Decisions/0081-Filling-copies.md.
+/// The copies that a supporter has begun, and the part that it fetches next. See Sources/Design/Copies.md#filling-copies.
 public struct SupportedFills: Sendable {
     public struct Part: Equatable, Sendable {
         public let posting: Posting

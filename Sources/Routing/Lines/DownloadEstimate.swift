@@ -1,6 +1,6 @@
 import Primitives
 
-/// Estimates when one reader's download would end at each holder. See Sources/Decisions/0057-Lines.md.
+/// Estimates when one reader's download would end at each holder. See Sources/Design/Routing.md#lines.
 ///
 /// Sizes are bytes, rates are bytes a second, and times are seconds.
 struct DownloadEstimate {

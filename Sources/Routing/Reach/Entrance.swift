@@ -1,6 +1,6 @@
 import Primitives
 
-/// How likely a reader is to get a file from a holder. See Sources/Decisions/0069-Reach.md.
+/// How likely a reader is to get a file from a holder. See Sources/Design/Routing.md#reach.
 public enum Reach: Comparable, Sendable {
     /// The holder needs no more of the reader than the link did.
     case sure

@@ -1,7 +1,7 @@
 import Operations
 import Primitives
 
-/// The strangers that have asked to join through this node. See Sources/Decisions/0064-Requests-to-join.md.
+/// The strangers that have asked to join through this node. See Sources/Design/Trust.md#joining.
 struct ApplicationList: Codable, Equatable, Sendable {
     /// Beyond this many, the oldest one that was declined or is no longer asked is forgotten, or else the new one is refused.
     static let limit = 50

@@ -9,7 +9,7 @@ import Storage
 import Synchronization
 
 /// Decides whether this data directory is the one that may delete in a store. A backup or a copy of it knows the same
-/// objects, but not which of them the node in service still needs. See Sources/Decisions/0061-Stores.md.
+/// objects, but not which of them the node in service still needs. See Sources/Design/Sources.md#stores.
 final class StoreKeeper: Sendable {
     private struct Record: Codable {
         /// The inode of the database, which a copy does not have; zero after a restore.

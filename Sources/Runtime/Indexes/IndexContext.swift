@@ -8,7 +8,7 @@ import Storage
 import Synchronization
 import Transport
 
-/// What the services for names and vaults share. See Sources/Decisions/0062-Indexes.md.
+/// What the services for names and vaults share. See Sources/Design/Recovery.md#indexes.
 final class IndexContext: Sendable {
     /// The largest index that a member holds.
     static let sizeLimit = ByteCount.megabytes(400)

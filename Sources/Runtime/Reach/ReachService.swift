@@ -10,7 +10,7 @@ import Synchronization
 import Transport
 
 /// Keeps this node's further URLs open and checked, and tells the operator of readers who cannot be served. See
-/// Sources/Decisions/0069-Reach.md.
+/// Sources/Design/Routing.md#reach.
 final class ReachService: Service, ReachOperations {
     private static let tick = Duration.seconds(5)
     private static let longestPause = Duration.seconds(86_400)

@@ -13,7 +13,7 @@ import Synchronization
 import Transport
 import Website
 
-/// Both sides of support, for the public server and for the operator. See Sources/Decisions/0065-Supporters.md.
+/// Both sides of support, for the public server and for the operator. See Sources/Design/Outside.md#supporters.
 struct SupportDesk: Sendable {
     let roster: SupporterRoster
     let publishers: SupportedPublishers

@@ -12,7 +12,7 @@ import Synchronization
 import Transport
 
 /// Keeps this node's vault current at a few members and in its store, as far as `CatchUp` allows. See
-/// Sources/Decisions/0063-Vaults.md.
+/// Sources/Design/Recovery.md#vaults.
 final class VaultService: Service {
     private static let tick = Duration.seconds(1)
     /// Counts and the files of sources are saved along with other changes, or after so many milliseconds.

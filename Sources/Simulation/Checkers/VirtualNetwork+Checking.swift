@@ -195,7 +195,7 @@ extension VirtualNetwork {
     // MARK: Members
 
     /// How many failure votes make a member count as dead. If there are fewer other members than this, all of them have
-    /// to vote (Sources/README.md, *Liveness*).
+    /// to vote (Sources/Design/Gossip.md#failure).
     private static let quorum = 3
 
     /// Checks a node's new view of a member, or of itself.

@@ -38,7 +38,7 @@ extension VirtualNetwork {
             "leaves a reader of \(file.id.brief) with \(outcome), although it would have served that reader alone")
     }
 
-    /// Whether the holder is the first doubtful one (Sources/Decisions/0069-Reach.md), cannot send the reader back from `https` to
+    /// Whether the holder is the first doubtful one (Sources/Design/Routing.md#reach), cannot send the reader back from `https` to
     /// `http`, or has failed unnoticed.
     /// - Parameter left: what the publisher could still send after serving the reader.
     private func isRiskOfRedirect(_ outcome: VirtualClient.Outcome, for client: VirtualClient, leaving left: ByteCount)

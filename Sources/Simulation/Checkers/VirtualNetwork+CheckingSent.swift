@@ -122,7 +122,7 @@ extension VirtualNetwork {
 
     // MARK: Clients and bytes
 
-    /// How often one client may be redirected (Sources/README.md, *Routing*).
+    /// How often one client may be redirected (Sources/Design/Routing.md).
     private static let mostRedirects = 2
 
     /// Checks a redirect of a client from one node to another.

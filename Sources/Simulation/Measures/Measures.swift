@@ -133,7 +133,7 @@ struct Measures: Sendable {
         if isEnough { spreading.said(.death, of: subject, version: vote.version, at: now) }
     }
 
-    /// How many failure votes make a member count as dead, as in the nodes' settings (Sources/README.md, *Liveness*).
+    /// How many failure votes make a member count as dead, as in the nodes' settings (Sources/Design/Gossip.md#failure).
     private static let quorum = MembershipProtocol.Settings().quorum
 
     /// A node's table has a new entry for a member.

@@ -23,7 +23,7 @@ public struct Topology: Equatable, Sendable {
     /// The seed of a run, unless the caller gives another.
     var seed: UInt64 = 1
 
-    /// The most nodes in one topology: as many as fit into a member table (Sources/README.md, *Views*).
+    /// The most nodes in one topology: as many as fit into a member table (Sources/Design/Gossip.md#spreading-news).
     static let nodeLimit = 10_000
     static let fileLimit = 100_000
     /// The most places of clients.

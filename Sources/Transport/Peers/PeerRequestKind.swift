@@ -2,8 +2,9 @@ public import Primitives
 
 /// The table of requests between nodes, which `PeerClient` and the public server both follow. The raw value ends the path.
 ///
-/// A new request needs a case with its rules, a `PeerMessage`, and a branch in Edge's `PeerResponder`. Older nodes refuse it
-/// (`CallFailure.olderNode`).
+/// A new request needs a case with its rules, a `PeerMessage`, and a branch in Edge's `PeerResponder`, which reaches Runtime through
+/// `EdgeServices`. `PeerClient.ask` sends it, and older nodes refuse it (`CallFailure.olderNode`). `PeerRequestKindTests` and the fuzz
+/// tests' `WireForms` list all. One that the overlay answers is a case of `PeerRequest` instead, whose switches lead to the rest.
 public enum PeerRequestKind: String, CaseIterable, Sendable {
     // The body of these is a `PeerRequest`.
     case announce, lookup, offer, manifest, pieces, confirm, demand, compare, batch, audit, introduce, prove

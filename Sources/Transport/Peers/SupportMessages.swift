@@ -4,7 +4,7 @@ internal import Membership
 internal import Overlay
 public import Primitives
 
-/// What a publisher tells a supporter. The signature of the request covers it. See Sources/Decisions/0065-Supporters.md.
+/// What a publisher tells a supporter. The signature of the request covers it. See Sources/Design/Outside.md#supporters.
 public struct SupportOrder: WireCodable, Hashable, Sendable {
     /// The most files that a supporter holds for one publisher.
     public static let fileLimit = OutsideHolder.fileLimit

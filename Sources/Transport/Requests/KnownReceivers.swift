@@ -2,7 +2,7 @@ internal import CCurl
 public import Primitives
 internal import Synchronization
 
-/// What another node's answers have shown about the signatures that it takes. See Sources/Decisions/0013-Clock-checks.md.
+/// What another node's answers have shown about the signatures that it takes. See Sources/Design/Allowance.md#clocks.
 public struct Receiver: Equatable, Sendable {
     /// Answers are not signed. So nothing is dated further from this node's clock, and none can be kept for long and used then.
     public static let leadLimit = Duration.seconds(900)

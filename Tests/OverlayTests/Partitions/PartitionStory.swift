@@ -156,7 +156,7 @@ struct PartitionStory {
         complaints += network.violations.map(\.description)
     }
 
-    /// A death is known on its own side within this time (Sources/README.md, *Liveness*). A node that died later
+    /// A death is known on its own side within this time (Sources/Design/Gossip.md#failure). A node that died later
     /// counted as alive in its last statements, which may reach the other side only after the partition.
     private var mourning: Duration { (network.conditions.pulse ?? .zero) * 3 + .seconds(2) }
 

@@ -1,7 +1,7 @@
 import Primitives
 
 /// Finds the files on which this node disagrees with one member. It goes through their common files in pages, and divides
-/// each range that differs until single files remain. See Sources/Decisions/0059-Absences.md.
+/// each range that differs until single files remain. See Sources/Design/Files.md#absences.
 struct FileComparison: Sendable {
     private static let partsOfRange = 16
 

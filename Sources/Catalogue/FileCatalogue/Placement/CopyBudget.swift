@@ -28,7 +28,7 @@ public enum CopyDelay: Sendable {
     case unpayable
 }
 
-/// Decides which copies of its own files a node pays for. See Sources/Decisions/0031-Copies-on-demand.md.
+/// Decides which copies of its own files a node pays for. See Sources/Design/Copies.md#placement.
 ///
 /// It goes by the ledger, so a restart gives it nothing more to spend.
 struct CopyBudget: Sendable {

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Limits how much of this node's disk the files of one publisher may take (Sources/README.md, *Fairness*). A member
+/// Limits how much of this node's disk the files of one publisher may take (Sources/Design/Fairness.md#disk). A member
 /// that declined a publisher's file for this reason is offered only smaller files of this publisher for some hours.
 ///
 /// The publishers of one branch (see `InviteTree`) have one share together.

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// The entries of all known files, and what the router was last told of each. Entries that have not changed lately are
-/// packed; see Sources/Decisions/0053-Many-files.md. A copy of this value is cheap to make and to keep.
+/// packed; see Sources/Design/Files.md#many-files. A copy of this value is cheap to make and to keep.
 public struct FileEntries: Sendable {
     /// Has one of the two forms.
     private struct Slot: Sendable {

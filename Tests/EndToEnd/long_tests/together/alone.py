@@ -71,7 +71,7 @@ class Alone:
         return isinstance(site, Server) and site.program != self.world.program
 
     def excuse(self, link: Link, reader: Reader, reading: Reading, earlier: list[Reading], is_crowded: bool) -> str | None:
-        """Why the reader may have to open the link again. See Sources/Decisions/0069-Reach.md."""
+        """Why the reader may have to open the link again. See Sources/Design/Routing.md#reach."""
         holder, missed = self.world.at(reading.url), [self.world.at(each.url) for each in earlier]
         if holder in missed:
             return None
