@@ -219,6 +219,8 @@ import Testing
         }
         #expect(read(40) == 40 && trouble == nil)
         #expect(mirrors.all[0].holder.mirror?.limitedAt != nil)
+        // Beside the readers, only one check, and some samples and audits.
+        #expect(mirrors.all[0].holder.mirror?.amount.used ?? .max < Self.length * 50)
     }
 
     @Test mutating func `get browsers again soon after their wall is gone`() {

@@ -153,7 +153,9 @@ extension OutsideHolder {
         let (wasSlow, answer) = (mirror?.slowness != nil, mirror?.pace.meaning(of: answer, to: request) ?? answer)
         switch answer {
         case .found, .fault: if request.kind == .probe { mirror?.pace.note(answerTo: request, at: now) }
-        case .limited: mirror?.pace.limitedAt = now
+        case .limited:
+            mirror?.pace.limitedAt = now
+            mirror?.amount.giveBack(request.size)
         case .silent, .busy, .inconclusive: break
         }
         if mirror?.copies.end(request, with: answer, at: now) == true || !wasSlow && mirror?.slowness != nil {
