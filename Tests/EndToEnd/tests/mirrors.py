@@ -316,6 +316,11 @@ def pausing(scene: Scene) -> None:
     expect("readers during a pause", project.read(4), {project.here: 4})
     project.add(mirror, "--only", "AQ")
     expect("  and outside its country", project.read(4), {project.here: 4})
+    project.add(mirror, "--except", "uk")
+    refused = [node.command("mirror", "add", mirror.url, "--for", "project", "--only", word).returncode for word in ("EU", "")]
+    expect("`--except uk`; EU and nothing as countries", (node.ask("mirror", "list")[0]["mirror"]["except"], refused), (["GB"], [1, 1]))
+    project.owner.submit("/-/network", **{"action": "add-mirror", "what": mirror.url, "for": "project"})
+    expect("  after adding it again on the website", node.ask("mirror", "list")[0]["mirror"].get("except"), ["GB"])
     project.add(mirror, "--sponsor", "A & B", "--sponsor-link", "https://ab.example/")
     project.wait_for(mirror)
     expect("whole checks", sum(size == LENGTH and agent.startswith("200 Potluck") for _, size, agent in mirror.requests()), 1)

@@ -83,6 +83,8 @@ NGINX = {
     "application-bans-home": Case(f"location / {{ {SEEING_APP} HOOK }}", http=application("deny 192.168.1.0/24;")),
     "preview-for-strangers": Case(
         f"location / {{ {SEEING_APP} HOOK }}", "site", http=application(r"if ($remote_addr !~ ^(127|192)\.) { rewrite ^ /files/a.mp3.webp; }")),
+    # On one machine, only its user agent tells a member from the node.
+    "login-page-for-members": Case(within("if ($http_user_agent = Potluck) { return 200 'Sign in'; }"), "site"),
     "cache": Case(f"proxy_cache pages; proxy_cache_valid any 10m; location / {{ {APP} HOOK }}", http="proxy_cache_path ROOT/cache keys_zone=pages:1m;"),
     "limit": Case(within("limit_req zone=each;"), http="limit_req_zone $binary_remote_addr zone=each:1m rate=1r/m;"),
 }  # fmt: skip
@@ -205,9 +207,11 @@ def set_up(kind: type[OwnSite], scene: Scene, name: str, case: Case) -> OwnSite:
     root = scene.folder.folder(f"{kind.name}-{name}")
     for path in case.name, "members/book.pdf", "unread.pdf":
         write(root / "files" / path, LARGE)
-    # As after rsync.
-    os.utime(root / "files" / case.name, (time.time() - 9000,) * 2)
     write(root / "files" / f"{case.name}.webp", LARGE + 1)
+    # As after rsync. Only their lengths tell the two apart.
+    date = time.time() - 9000
+    for path in case.name, f"{case.name}.webp":
+        os.utime(root / "files" / path, (date, date))
     return kind(root, case)
 
 
