@@ -40,6 +40,8 @@ import Testing
     private var now = Instant.zero
     private var version: UInt64 = 1
     private var (place, isBrowser) = (Place?.none, false)
+    /// How many mirrors the last reader was offered.
+    private var offered = 0
     private var (remaining, takesAny) = (ByteCount.gigabytes(1), false)
 
     private var trouble: MirrorFault? { mirrors.all[0].holder.mirror?.copies.trouble(at: now)?.fault }
@@ -83,7 +85,9 @@ import Testing
                 mirrors.note(read, at: now)
                 run()
             }
-            return mirrors.offers(for: read, at: now).contains { send(reader, to: $0) }
+            let offers = mirrors.offers(for: read, at: now)
+            offered = offers.count
+            return offers.contains { send(reader, to: $0) }
         }
     }
 
@@ -262,6 +266,19 @@ import Testing
         servers[0].isUp = false
         run(seconds: 2)
         #expect(read(10) == 10 && servers.map { $0.count(.check) } == [1, 1, 1, 1, 1])
+    }
+
+    @Test mutating func `are all offered to a reader whom the node could not serve itself`() {
+        add(count: 4)
+        for index in 0..<4 { mirrors.all[index].holder.mirror?.place = Place(index < 3 ? "50,10" : "35,139") }
+        place = Place("50,10")
+        read(6)
+        (takesAny, remaining) = (true, .zero)
+        read()
+        #expect(mirrors.all[3].holder.mirror?.copies.checked.count == 1 && offered == 4)
+        remaining = .gigabytes(1)
+        read()
+        #expect(offered == 3)
     }
 
     @Test mutating func `in reserve are not checked while the share is ample`() {

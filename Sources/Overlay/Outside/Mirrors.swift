@@ -89,7 +89,7 @@ public struct Mirrors: Sendable {
         public var (share, remaining) = (ByteCount.zero, ByteCount.zero)
         /// Whether the reader wants a list of holders. Its downloads cannot be counted.
         public var isForList = false
-        /// Whether any version of the file will do. If so, the mirrors beyond a few good ones are left out.
+        /// Whether any version of the file will do. If so, and this node could step in, the mirrors beyond a few good ones are left out.
         public var takesAny = false
 
         public init(of file: RoutingFile, at path: String) {
@@ -219,7 +219,7 @@ public struct Mirrors: Sendable {
         // Most mirrors have the same folder.
         var (folder, copy, findings, good) = ("", MirrorCopy?.none, [Finding](), 0)
         for (index, zone) in ranking where all[index].publisher == read.publisher {
-            if read.takesAny, good >= Self.choices, zone != findings.last?.zone { break }
+            if read.takesAny, !read.isScarce, good >= Self.choices, zone != findings.last?.zone { break }
             if all[index].folder != folder {
                 folder = all[index].folder
                 let rest = String(decoding: read.path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
