@@ -28,6 +28,10 @@ public struct MirrorTrial: Sendable {
             mirror, results.sorted { $0.copy.path < $1.copy.path }, await unknown
         )
         guard versions.isEmpty else { return }
+        // A limit lets at least one request pass.
+        guard self.unknown != .busy || results.contains(where: { $0.answer != .busy }) else {
+            throw AdminError(.failed, "\(mirror.url) was not added, since it answers with the status 503.")
+        }
         for answer in results.isEmpty ? [self.unknown] : results.map(\.answer) {
             switch answer {
             case .silent(let reason) where reason.contains("wrong version number"):

@@ -194,6 +194,7 @@ def odd_servers(scene: Scene) -> None:
         (front.url, "project"): "--follow 127.0.0.1", (project.link(""), "project"): "a Potluck node", (store.url, "projekt"): "“projekt”",
         (f"http://127.0.0.1:{free_ports(1)[0]}/", "project"): "nothing listens", ("ftp://a.example/", "project"): "not the URL",
         (project.server("add_header Content-Encoding gzip;").url, "project"): "Content-Encoding",
+        (project.server("return 503;").url, "project"): "status 503",
     }  # fmt: skip
     for (url, folder), cause in refusals.items():
         outcome = node.command("mirror", "add", url, "--for", folder)
