@@ -166,13 +166,9 @@ let package = Package(
             swiftSettings: settings),
 
         // The node.
-        module(
-            "Runtime",
-            [
-                "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "Website", "Buckets", "CLinux",
-                lifecycle,
-                logging, yams,
-            ]),
+        module("Workers", ["Library", "CLinux", logging]),
+        module("NodeSettings", ["Workers", "Drawing", yams]),
+        module("Runtime", ["NodeSettings", "Geography", "Certificates", "Console", "Website", lifecycle, logging]),
         .executableTarget(
             name: "node",
             dependencies: [
@@ -221,6 +217,8 @@ let package = Package(
         tests("Library", ["Library"]),
         tests("Website", ["Website"]),
         tests("Buckets", ["Buckets"]),
+        tests("Workers", ["Workers"]),
+        tests("NodeSettings", ["NodeSettings"]),
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),
         tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime", "IOTestSupport"]),

@@ -2,11 +2,13 @@ import Allowance
 public import Catalogue
 import Indexes
 import Library
+public import NodeSettings
 public import Operations
 import Overlay
 import Primitives
 import Storage
 import Transport
+import Workers
 
 // Commands use these functions to read and change the data directory of a node that is not running.
 extension LocalNode {

@@ -1,5 +1,6 @@
 import Edge
 import Glibc
+public import NodeSettings
 import Operations
 public import Primitives
 import Storage

@@ -6,6 +6,7 @@ import Primitives
 import Testing
 
 @testable import Edge
+@testable import NodeSettings
 @testable import Runtime
 
 extension NetworkTests {

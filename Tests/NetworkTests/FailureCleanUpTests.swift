@@ -2,6 +2,7 @@ import Foundation
 import IOTestSupport
 import Testing
 
+@testable import NodeSettings
 @testable import Runtime
 
 extension NetworkTests {

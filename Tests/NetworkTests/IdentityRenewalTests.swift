@@ -3,6 +3,7 @@ import IOTestSupport
 import Primitives
 import Testing
 
+@testable import NodeSettings
 @testable import Runtime
 
 extension NetworkTests {

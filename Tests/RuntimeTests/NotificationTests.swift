@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Transport
 
+@testable import NodeSettings
 @testable import Operations
 @testable import Runtime
 

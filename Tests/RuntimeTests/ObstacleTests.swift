@@ -1,6 +1,7 @@
 import Primitives
 import Testing
 
+@testable import NodeSettings
 @testable import Runtime
 
 @Suite struct ObstacleTests {

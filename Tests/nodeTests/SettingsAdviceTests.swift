@@ -7,6 +7,7 @@ import Runtime
 import Storage
 import Testing
 
+@testable import NodeSettings
 @testable import Operations
 @testable import node
 

@@ -4,6 +4,7 @@ import Operations
 import Runtime
 import Testing
 
+@testable import NodeSettings
 @testable import node
 
 @Suite struct StartingTests {

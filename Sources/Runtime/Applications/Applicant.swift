@@ -7,6 +7,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Asks another node's operator to admit this node, goes on asking across restarts, and joins when it is accepted.
 final class Applicant: Service {

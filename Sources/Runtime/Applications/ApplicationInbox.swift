@@ -2,12 +2,14 @@ import Edge
 import Foundation
 import Geography
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps the requests of strangers to join, and tells them what the operator has decided.
 final class ApplicationInbox: ApplicationBackend {
@@ -21,15 +23,15 @@ final class ApplicationInbox: ApplicationBackend {
     private let supporters: SupporterAdmission
     private let state: Mutex<(isOn: Bool, list: ApplicationList)>
 
-    init(of runner: NodeRunner) throws {
-        (inbox, card, currentNetwork) = (runner.inbox, runner.card, runner.currentNetwork)
-        (writeQueue, locator, settings) = (runner.writeQueue, runner.locator, runner.settings)
-        supporters = SupporterAdmission(of: runner)
-        var saved = try runner.database.setting(.requests).flatMap {
-            try? JSONDecoder().decode(ApplicationList.self, from: Data($0.utf8))
-        }
+    init(
+        _ node: NodeContext, _ database: Database, _ settings: Settings, card: OwnContactCard,
+        currentNetwork: CurrentNetwork, locator: AddressLocator, supporters: SupporterAdmission
+    ) throws {
+        (inbox, writeQueue, self.settings, self.card) = (node.inbox, node.writeQueue, settings, card)
+        (self.currentNetwork, self.locator, self.supporters) = (currentNetwork, locator, supporters)
+        var saved: ApplicationList? = try database.setting(decoding: .requests)
         saved?.noteStart(at: SystemClock.wallTime)
-        let isOn = try runner.database.setting(.takesRequests) != nil && settings.admitsNewcomers
+        let isOn = try database.setting(.takesRequests) != nil && settings.admitsNewcomers
         state = Mutex((isOn, saved ?? ApplicationList(in: currentNetwork.membership.founder)))
     }
 

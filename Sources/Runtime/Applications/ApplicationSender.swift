@@ -1,4 +1,5 @@
 import Foundation
+import NodeSettings
 import Operations
 import Primitives
 import Transport

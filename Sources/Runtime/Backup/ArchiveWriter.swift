@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import Operations
 import Primitives
+import Workers
 
 /// Writes a tar archive in GNU's format. The program `tar` would read the files itself, so that the bytes in the archive
 /// need not be those that were verified.

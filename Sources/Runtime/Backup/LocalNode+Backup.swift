@@ -37,7 +37,10 @@ extension LocalNode {
         }.sorted()
         try archive.add(database, as: "potluck.sqlite")
         var checksums = [database.checksumLine(for: "potluck.sqlite"), identity.checksumLine(for: "identity.key")]
-        for name in settingsFiles(in: directory, &backup) {
+        let settings = SettingsFiles(in: directory)
+        backup.gaps += settings.gaps
+        backup.remarks += settings.remarks
+        for name in settings.names {
             guard let content = FileManager.default.contents(atPath: "\(data)/\(name)") else {
                 backup.gaps.append("\(data)/\(name) cannot be read.")
                 continue
@@ -101,50 +104,6 @@ extension LocalNode {
             if let snapshot = try? copy(byWayOf: place) { return snapshot }
         }
         return try copy(byWayOf: directory.path)
-    }
-
-    /// The settings, the certificates, and the files in the data directory that the settings refer to.
-    static func settingsFiles(in directory: DataDirectory, _ backup: inout Backup) -> [String] {
-        let (data, files) = (directory.path, FileManager.default)
-        func content(of folder: String) -> [String]? { try? files.contentsOfDirectory(atPath: "\(data)/\(folder)") }
-        var names = (content(of: "") ?? []).filter {
-            ["node.yaml", "node.joined", "certificates", "geoip", "geoip6"].contains($0) || $0.hasSuffix(".mmdb")
-        }
-        do throws(SettingsError) {
-            for path in try Settings(environment: [:], data: data).filesToRead {
-                if path.hasPrefix(data + "/"), !path.contains("/../") {
-                    names.append(
-                        path.dropFirst(data.count).split(separator: "/").filter { $0 != "." }.joined(separator: "/"))
-                } else if path != data {
-                    backup.remarks.append("The settings refer to \(path), which is not in the backup; save it too.")
-                }
-            }
-        } catch {
-            backup.gaps.append("The settings are not valid: \(error)")
-        }
-        if content(of: "uploads")?.isEmpty == false {
-            backup.remarks.append("Unfinished uploads are not in the backup.")
-        }
-        let paths = names.flatMap { name in content(of: name)?.map { "\(name)/\($0)" } ?? [name] }
-        return Set(paths).filter { !$0.hasSuffix(".new") && !$0.hasSuffix("/lost+found") && content(of: $0) == nil }
-            .sorted()
-    }
-
-    /// Makes a folder that only the owner can read, in place of any earlier one, and removes it afterwards.
-    static func withPrivateFolder<Value>(at path: String, _ body: (String) throws -> Value) throws -> Value {
-        try? FileManager.default.removeItem(atPath: path)
-        guard mkdir(path, 0o700) == 0 else {
-            throw AdminError(.failed, "\(path) cannot be created: \(String(cString: strerror(errno))).")
-        }
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        return try body(path)
-    }
-}
-
-extension Settings {
-    var filesToRead: [String] {
-        [tls?.certificate, tls?.key, self.tlsAuthority, self.geo].compactMap(\.self)
-            + Set(([self.store?.keys] + self.sources.values.map(\.keys)).compactMap(\.self)).sorted()
     }
 }
 

@@ -7,6 +7,7 @@ public import Operations
 public import Primitives
 import Storage
 import Transport
+import Workers
 
 extension LocalNode {
     /// Where a node's vault is looked for.

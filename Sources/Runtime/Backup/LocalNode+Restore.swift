@@ -4,11 +4,13 @@ public import Foundation
 import Glibc
 import Indexes
 import Library
+import NodeSettings
 import Operations
 import Overlay
 public import Primitives
 import Storage
 import Transport
+import Workers
 
 extension LocalNode {
     /// A summary of a restored node, for the operator.
@@ -105,7 +107,7 @@ extension LocalNode {
         let missing = try placeFiles(from: unpacked, in: directory, database)
         var (vault, beforeToday, proof) = (try VaultState(in: database), ByteCount.zero, ByteCount.zero)
         let (now, periodEnds) = (SystemClock.wallTime, settings.period(containing: SystemClock.wallTime).ends)
-        let recorded = try Self.recorded(in: database, settings, at: now).leased.sum
+        let recorded = try database.recordedSpending(settings, at: now).leased.sum
         // Printed figures have three digits.
         var isFigureTooLow = used.map { $0 < recorded && "\($0)" != "\(recorded)" } ?? false
         var (figure, used) = (isFigureTooLow ? nil : used, used)
@@ -136,8 +138,8 @@ extension LocalNode {
         try database.set(nil, for: .usedCorrection)
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
-        let ledger = try count(
-            used, proof: proof, isEstimate: figure == nil, beforeToday: beforeToday, in: database, settings)
+        let ledger = try database.recordSpent(
+            used, proof: proof, isEstimate: figure == nil, beforeToday: beforeToday, settings)
         if case .backup = origin {
             // These may have become the only copies since the backup.
             try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
@@ -233,63 +235,5 @@ extension LocalNode {
         }
         let reason = code == EXDEV ? "check that its disk has room" : String(cString: strerror(code))
         throw AdminError(.failed, "\(target) cannot be written: \(reason).")
-    }
-
-    /// Counts as spent what a vault says may have been.
-    /// - Parameter isEstimate: false to count only what the vault proves.
-    static func raiseSpent(to bound: SpendingBound, isEstimate: Bool = true, in database: Database, _ limits: Settings)
-        throws
-    {
-        var now = SystemClock.wallTime
-        let stored = try database.load(withHoldings: false).ledger
-        if !SystemClock.isSynchronised {
-            // After a power cut, the clock may show anything. Only `TrustedClock` begins a period then.
-            let last = max(stored?.period.ends ?? bound.periodEnds, bound.periodEnds) + .milliseconds(-1)
-            now = min(max(now, limits.period(containing: last).starts), last)
-        }
-        let (ends, ledger) = (limits.period(containing: now).ends, Ledger(limits, stored, at: now, lead: .zero).state)
-        let proof = bound.proof(inPeriodUntil: ends)
-        let most = min(isEstimate ? bound.spent(inPeriodUntil: ends, of: limits.strictestLimit) : proof, limits.share)
-        if ledger.leased.sum < most {
-            _ = try count(
-                most, proof: proof, isEstimate: true, beforeToday: bound.spent(beforeDayOf: now), in: database, limits,
-                at: now)
-        } else if let stored, stored.period.ends == ends {
-            try database.write(stored, assumingAllBeyond: stored.leased.sum, proof: proof, isEstimate: true)
-        }
-    }
-
-    /// Leaves the rest of the ledger as it is, since this happens after each crash.
-    static func raiseSpent(to mark: SpendingMark, in database: Database, _ limits: Settings) throws {
-        guard var ledger = try database.load(withHoldings: false).ledger else { return }
-        let missing = min(mark.spent(inPeriodUntil: ledger.period.ends), limits.share) - ledger.leased.sum
-        guard missing > .zero else { return }
-        ledger.leased[.serving] += missing
-        try database.write(ledger, assumingAllBeyond: ledger.leased.sum - missing, isEstimate: true)
-    }
-
-    /// What the database has of the current period.
-    private static func recorded(in database: Database, _ limits: Settings, at now: WallTime) throws -> LedgerState {
-        let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
-        let last = Ledger(limits, stored, at: now, lead: .zero).state
-        return last.period.ends == current.ends ? last : LedgerState(period: current, leased: .zero, day: nil)
-    }
-
-    /// Records how much was sent in the current period.
-    private static func count(
-        _ used: ByteCount?, proof: ByteCount, isEstimate: Bool, beforeToday: ByteCount, in database: Database,
-        _ limits: Settings, at now: WallTime = SystemClock.wallTime
-    ) throws -> LedgerState {
-        let last = try recorded(in: database, limits, at: now)
-        let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
-        var leased = last.leased
-        leased[.serving] += max(.zero, (used ?? most) - last.leased.sum)
-        // Bytes whose day is not known count for today.
-        let before = ClassTotals(serving: min(beforeToday, leased[.serving]))
-        var state = LedgerState(
-            period: last.period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
-        state.settled = last.settled
-        try database.write(state, assumingAllBeyond: last.leased.sum, proof: proof, isEstimate: isEstimate)
-        return state
     }
 }

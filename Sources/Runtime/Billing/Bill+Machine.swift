@@ -1,5 +1,6 @@
 import Allowance
 import Foundation
+import NodeSettings
 import Operations
 import Primitives
 import Storage

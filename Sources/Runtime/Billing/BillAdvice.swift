@@ -1,6 +1,8 @@
 import Allowance
+import NodeSettings
 import Operations
 import Primitives
+import Workers
 
 /// What the operator is told about the count of the machine.
 extension Bill {

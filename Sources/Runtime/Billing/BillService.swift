@@ -1,10 +1,12 @@
 import Allowance
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps the bill up to date, and gives the ledger the limits that follow from it and from the settings.
 final class BillService: Service {

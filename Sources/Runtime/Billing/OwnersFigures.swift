@@ -1,4 +1,5 @@
 import Allowance
+import NodeSettings
 import Operations
 import Primitives
 

@@ -4,6 +4,7 @@ import Operations
 import Overlay
 import Primitives
 import Storage
+import Workers
 
 /// The owner's correction of what the node counts as sent. A running meter cannot go back, so it waits in the database for a start.
 struct UsedCorrection: Codable {

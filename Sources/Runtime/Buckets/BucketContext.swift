@@ -3,11 +3,13 @@ import Buckets
 import Catalogue
 import Edge
 import Foundation
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// What the store and the sources need of the node.
 struct BucketContext: Sendable {

@@ -3,12 +3,14 @@ import Buckets
 import Catalogue
 import Edge
 import Library
+import NodeSettings
 import Operations
 import Primitives
 import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Connects the store and the sources with the public server, and runs their periodic work.
 final class BucketService: Service, BucketBackend {

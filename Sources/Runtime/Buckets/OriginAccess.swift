@@ -4,11 +4,13 @@ import Catalogue
 import Foundation
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Transport
+import Workers
 
 /// Lets the library's sources reach their origins, and the members that have the same bucket.
 struct OriginAccess: OriginHost {

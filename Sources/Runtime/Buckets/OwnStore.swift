@@ -4,6 +4,7 @@ import Catalogue
 import Edge
 import Foundation
 import Library
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -11,6 +12,7 @@ import Routing
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps the files that are posted here in the bucket of the setting `store`, and reads them from there.
 ///

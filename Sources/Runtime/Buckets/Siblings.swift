@@ -4,6 +4,7 @@ import Overlay
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// Finds the members that have the same bucket as a source.
 final class Siblings: Sendable {

@@ -1,12 +1,15 @@
 import Buckets
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
 import Library
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Synchronization
+import Workers
 
 /// Decides whether this data directory is the one that may delete in a store. A backup or a copy of it knows the same
 /// objects, but not which of them the node in service still needs. See Sources/Design/Sources.md#stores.

@@ -5,6 +5,7 @@ import Dispatch
 import Edge
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -12,6 +13,7 @@ import Routing
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Moves files to where the setting `store` wants them, and replaces objects that a bucket has lost.
 final class StoreMover: Sendable {

@@ -1,9 +1,11 @@
 import Buckets
 import Library
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Synchronization
+import Workers
 
 /// Deletes the objects of stores that have not been needed for the time of the setting `keep`. Times are those of the
 /// bucket's server, so that a wrong clock here shortens none.

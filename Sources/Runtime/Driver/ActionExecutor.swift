@@ -10,6 +10,7 @@ import Primitives
 import Routing
 import Storage
 import Transport
+import Workers
 
 /// Passes each action of the overlay (the node's state machine) to the service that performs it. The executor makes no
 /// decisions and does not wait. The results of slow work are posted to the inbox.

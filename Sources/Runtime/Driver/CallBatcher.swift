@@ -4,6 +4,7 @@ import Overlay
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// Sends the overlay's requests, and posts their results. A request's head and signature cost more than its content, so
 /// requests to a member that gets many of them wait a moment, and travel together.

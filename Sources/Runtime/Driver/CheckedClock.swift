@@ -4,6 +4,7 @@ import Overlay
 import Primitives
 import Storage
 import Synchronization
+import Workers
 
 /// The time for what a wrong clock must not cause.
 final class CheckedClock: Sendable {

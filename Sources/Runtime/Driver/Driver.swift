@@ -2,6 +2,7 @@ import Catalogue
 import Overlay
 import Primitives
 import ServiceLifecycle
+import Workers
 
 /// The event loop, and the only code that changes the overlay (the node's state machine). Takes events from the inbox,
 /// passes each to the overlay, performs the resulting actions, and wakes the overlay at its deadline.

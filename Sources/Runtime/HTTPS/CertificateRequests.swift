@@ -1,6 +1,7 @@
 import Certificates
 import Edge
 import Logging
+import NodeSettings
 import Operations
 import Primitives
 import Transport

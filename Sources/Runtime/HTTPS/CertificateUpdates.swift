@@ -1,9 +1,11 @@
 import Certificates
 import Foundation
 import Logging
+import NodeSettings
 import Operations
 import Primitives
 import ServiceLifecycle
+import Workers
 
 /// Keeps the public server's certificates valid. If the operator provides a certificate, this service reads it again
 /// when its file changes. Otherwise, the service obtains a certificate from an authority and renews it in time. The

@@ -1,11 +1,13 @@
 import Certificates
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// The host name that several members share (`Settings.networkName`). Also records which members answer at the name's
 /// addresses.

@@ -1,10 +1,12 @@
 import Edge
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
 import Transport
+import Workers
 
 /// Checks regularly which nodes answer at the addresses of the network's name, and tells the operator which DNS records
 /// to change. Also keeps ports 80 and 443 open for readers who follow links with the name, and runs a name server for

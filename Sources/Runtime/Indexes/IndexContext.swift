@@ -2,11 +2,13 @@ import Dispatch
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// What the services for names and vaults share. See Sources/Design/Recovery.md#indexes.
 final class IndexContext: Sendable {
@@ -35,13 +37,17 @@ final class IndexContext: Sendable {
     private let followedLosses = Mutex(0)
     private let problems = Mutex<[IndexPointer.Kind: String]>([:])
 
-    init(of runner: NodeRunner, client: PeerClient) throws {
-        (identity, store, library, self.client) = (runner.identity, runner.indexes, runner.library, client)
-        (inbox, statementVerifier, writeQueue) = (runner.inbox, runner.statementVerifier, runner.writeQueue)
-        (allowance, settings, folder, alerts) = (runner.allowance, runner.limits, runner.folder, runner.alerts)
+    init(
+        _ node: NodeContext, _ database: Database, store: IndexStore, library: Library, folder: PieceFolder,
+        client: PeerClient, limits: SendingLimits, networkName: String?
+    ) throws {
+        (identity, inbox, writeQueue) = (node.identity, node.inbox, node.writeQueue)
+        (allowance, alerts, settings) = (node.allowance, node.alerts, limits)
+        (self.store, self.library, self.folder, self.client) = (store, library, folder, client)
+        statementVerifier = node.verifier
         (sender, key) = (IndexSender(store, client: client), RecoveryKey(seed: identity.signingSecret))
-        changes = try ChangeCounts(in: runner.database) { OwnersChange.isUnderWay }
-        host = runner.settings.networkName?.lowercased()
+        changes = try ChangeCounts(in: database) { OwnersChange.isUnderWay }
+        host = networkName?.lowercased()
         try? store.removeAll { $1 == nil }
         pointers = Mutex(
             Dictionary(

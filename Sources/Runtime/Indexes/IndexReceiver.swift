@@ -2,12 +2,14 @@ import Edge
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Takes the indexes that members offer, and gives them their own vaults back.
 final class IndexReceiver: IndexBackend {

@@ -3,12 +3,14 @@ import Edge
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Overlay
 import Primitives
 import Routing
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Reaches other nodes for the readers of their names.
 final class MemberFiles: NameHost {

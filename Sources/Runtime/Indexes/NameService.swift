@@ -4,6 +4,7 @@ import Foundation
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -11,6 +12,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps this node's index of names current at the nodes that answer for the network's name, and passes on those of
 /// publishers that are away.

@@ -1,5 +1,6 @@
 import Edge
 import Library
+import NodeSettings
 import Operations
 import Overlay
 import Primitives

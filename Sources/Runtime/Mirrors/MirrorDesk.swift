@@ -9,6 +9,7 @@ import Primitives
 import Routing
 import Synchronization
 import Transport
+import Workers
 
 /// Answers the public server's questions about mirrors, and lets readers wait for probes and checks.
 final class MirrorDesk: MirrorBackend {
@@ -34,11 +35,12 @@ final class MirrorDesk: MirrorBackend {
     /// For the path by which each file was last asked for: its stored form, or nil if such a file never comes from a mirror.
     private let suitable = Mutex<[FileID: (asked: String, name: String, path: String?)]>([:])
 
-    init(of runner: NodeRunner) throws {
-        (roster, library, budgets, allowance) = (
-            try MirrorRoster(of: runner), runner.library, runner.budgets, runner.allowance
-        )
-        locator = runner.locator
+    init(
+        roster: MirrorRoster, library: Library, budgets: FileBudgets, allowance: LockedAllowance,
+        locator: AddressLocator
+    ) {
+        (self.roster, self.library, self.budgets) = (roster, library, budgets)
+        (self.allowance, self.locator) = (allowance, locator)
     }
 
     func mayHave(_ file: RoutingFile, at path: () -> [UInt8]?) -> Bool {

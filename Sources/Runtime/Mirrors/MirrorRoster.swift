@@ -9,6 +9,7 @@ import Routing
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// This node's mirrors, and those of absent members whose readers it has. It keeps their state machines, and what of them is stored.
 final class MirrorRoster: Sendable {
@@ -44,14 +45,13 @@ final class MirrorRoster: Sendable {
     private let inbox: Inbox
     private let ownCount = Atomic(0)
 
-    init(of runner: NodeRunner) throws {
-        (own, clock, library) = (runner.identity.nodeID, runner.clock, runner.library)
-        (routing, writeQueue, inbox) = (runner.routing, runner.writeQueue, runner.inbox)
-        let start = runner.overlay.initial.ledger.state.period.starts
-        state = Watched(State(ledger: try MirrorLedger(in: runner.database, periodStart: start)))
-        try adopt(
-            runner.database.setting(decoding: .mirrors) ?? [],
-            checks: runner.database.setting(decoding: .mirrorChecks) ?? [:])
+    init(_ node: NodeContext, _ database: Database, library: Library, routing: Edge.RoutingTable, periodStart: WallTime)
+        throws
+    {
+        (own, clock, writeQueue, inbox) = (node.identity.nodeID, node.clock, node.writeQueue, node.inbox)
+        (self.library, self.routing) = (library, routing)
+        state = Watched(State(ledger: try MirrorLedger(in: database, periodStart: periodStart)))
+        try adopt(database.setting(decoding: .mirrors) ?? [], checks: database.setting(decoding: .mirrorChecks) ?? [:])
     }
 
     var now: Instant { clock.now }

@@ -10,6 +10,7 @@ import Routing
 import ServiceLifecycle
 import Storage
 import Transport
+import Workers
 
 /// Carries out the requests of the mirrors' state machines.
 struct MirrorService: Service {

@@ -3,6 +3,7 @@ import Operations
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// Finds out whether this node's network has moved, and goes along.
 struct Follower: Sendable {

@@ -4,6 +4,7 @@ import Overlay
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// What the operator can do about moving: it says what will change, and then does it.
 struct MoveCommands: MoveOperations {

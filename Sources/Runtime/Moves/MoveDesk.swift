@@ -1,12 +1,14 @@
 import Catalogue
 import Edge
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps the votes about moving and the earlier networks, and answers other nodes' questions about them.
 final class MoveDesk: MoveBackend {
@@ -40,15 +42,14 @@ final class MoveDesk: MoveBackend {
     /// How long a founder has to be away before it can be replaced.
     static var absence: Duration { TestTimeout.founderAbsence.value ?? .seconds(30 * 86_400) }
 
-    init(of runner: NodeRunner) throws {
-        (own, follows, inbox) = (runner.identity.nodeID, runner.settings.followsBans, runner.inbox)
-        (currentNetwork, verifier, writeQueue) = (runner.currentNetwork, runner.statementVerifier, runner.writeQueue)
-        let votes: [String] = try runner.database.setting(decoding: .votes) ?? []
-        let earlier = try EarlierNetwork.all(in: runner.database)
-        state = Mutex(
-            State(
-                votes: votes.compactMap(MoveVote.init(text:)), earlier: earlier,
-                isUnsure: runner.overlay.initial.membership.memberCount > 0))
+    init(
+        _ node: NodeContext, _ database: Database, currentNetwork: CurrentNetwork, follows: Bool, hasMembers: Bool
+    ) throws {
+        (own, inbox, writeQueue) = (node.identity.nodeID, node.inbox, node.writeQueue)
+        (self.currentNetwork, verifier, self.follows) = (currentNetwork, node.verifier, follows)
+        let votes: [String] = try database.setting(decoding: .votes) ?? []
+        let earlier = try EarlierNetwork.all(in: database)
+        state = Mutex(State(votes: votes.compactMap(MoveVote.init(text:)), earlier: earlier, isUnsure: hasMembers))
         if !earlier.isEmpty { inbox.post(.file(.circles(earlier.circles(with: own)))) }
     }
 

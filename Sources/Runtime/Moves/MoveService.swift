@@ -8,6 +8,7 @@ import Primitives
 import ServiceLifecycle
 import Synchronization
 import Transport
+import Workers
 
 /// Watches for signs that the network has moved, and finishes a move. While the founder answers, it sends nothing.
 struct MoveService: Service {

@@ -1,12 +1,14 @@
 import Catalogue
 import Logging
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Takes this node into the next network, with its identity, its copies and its bans. One transaction does that, so a node
 /// that is killed is in one network or the other.

@@ -1,9 +1,11 @@
 import Dispatch
 import Foundation
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Transport
+import Workers
 
 /// Delivers one message to the webhook, mail server or command in the setting `notify`.
 struct NotificationSender: NotificationOperations {

@@ -3,6 +3,7 @@ import Operations
 import Primitives
 import ServiceLifecycle
 import Storage
+import Workers
 
 /// Sends each new problem of `status`, and its end, to the target in the setting `notify`.
 struct Notifier: Service {

@@ -1,6 +1,7 @@
 import Catalogue
 import Operations
 import Overlay
+import Workers
 
 /// Has the overlay carry out the operator's commands, and explains why one has failed.
 struct DurableCommands: Sendable {

@@ -1,12 +1,14 @@
 import Allowance
 import Edge
 import Logging
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Applies changed settings while the node runs. The operator can set limits with a command, or edit `node.yaml` and
 /// send SIGHUP. Bytes that were sent before a change still count.

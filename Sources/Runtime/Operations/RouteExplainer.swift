@@ -1,5 +1,6 @@
 import Edge
 import Geography
+import NodeSettings
 import Operations
 import Primitives
 import Routing

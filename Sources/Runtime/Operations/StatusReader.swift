@@ -3,6 +3,7 @@ import Catalogue
 import Edge
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -10,6 +11,7 @@ import Routing
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Collects what the services of a running node know about it.
 struct StatusReader: StatusOperations {

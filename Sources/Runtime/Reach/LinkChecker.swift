@@ -4,6 +4,7 @@ import Overlay
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// Tries a member's URLs when it asks for that, as a reader would. It takes only the URLs that the member announces in a proof
 /// of the URL on its card.

@@ -1,10 +1,12 @@
 import Edge
 import Membership
+import NodeSettings
 import Overlay
 import Primitives
 import Routing
 import Synchronization
 import Transport
+import Workers
 
 /// Checks the URLs that members announce besides those on their cards, so that readers can be redirected there.
 final class MemberURLs: Sendable {

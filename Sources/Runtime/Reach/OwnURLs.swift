@@ -1,6 +1,8 @@
 import Certificates
+import NodeSettings
 import Primitives
 import Synchronization
+import Workers
 
 /// This node's URLs besides the usual one on its contact card: with HTTPS, on the ports 80 and 443, and with IPv6.
 final class OwnURLs: Sendable {

@@ -1,6 +1,7 @@
 import Catalogue
 import Edge
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -8,6 +9,7 @@ import Routing
 import ServiceLifecycle
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps this node's further URLs open and checked, and tells the operator of readers who cannot be served. See
 /// Sources/Design/Routing.md#reach.
@@ -30,12 +32,13 @@ final class ReachService: Service, ReachOperations {
     private let checking = Worker(spacing: .seconds(10))
     private let failures = Mutex<[LinkCheckView.Trial]>([])
 
-    init(of runner: NodeRunner, _ server: PublicServer, _ client: PeerClient, _ settings: LiveSettings) {
-        ports = ExtraPorts(server, beside: runner.settings.listen.port, keeping: runner.settings.keptPorts)
-        (urls, card, inbox, routing) = (runner.secureAddress, runner.card, runner.inbox, runner.routing)
-        (verifier, alerts, clock, self.client, self.settings) = (
-            runner.statementVerifier, runner.alerts, runner.clock, client, settings
-        )
+    init(
+        _ node: NodeContext, _ client: PeerClient, _ settings: LiveSettings, ports: ExtraPorts, urls: OwnURLs,
+        card: OwnContactCard, routing: Edge.RoutingTable
+    ) {
+        (inbox, alerts, clock, verifier) = (node.inbox, node.alerts, node.clock, node.verifier)
+        (self.client, self.settings, self.ports) = (client, settings, ports)
+        (self.urls, self.card, self.routing) = (urls, card, routing)
     }
 
     func run() async throws {

@@ -2,6 +2,7 @@ import Allowance
 import Edge
 import Primitives
 import Storage
+import Workers
 
 /// The blocks of the publishers whose files this node serves.
 final class HeldBlocks: BlockBackend {

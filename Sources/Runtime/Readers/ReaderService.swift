@@ -2,6 +2,7 @@ import Allowance
 import Edge
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Primitives
 import Routing
@@ -9,6 +10,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Saves what groups of readers have taken, names the heavy ones in `status`, and gives the owner's blocks to other holders.
 final class ReaderService: Service, ReaderOperations {
@@ -35,16 +37,14 @@ final class ReaderService: Service, ReaderOperations {
     private let worker = Worker()
 
     init(
-        _ limits: ReaderLimits, of runner: NodeRunner, _ server: PublicServer, _ client: PeerClient,
-        _ settings: LiveSettings
+        _ node: NodeContext, _ database: Database, _ client: PeerClient, _ settings: LiveSettings, limits: ReaderLimits,
+        server: PublicServer, routing: Edge.RoutingTable, roster: SupporterRoster, gate: CatchUpGate
     ) throws {
+        (own, writeQueue, alerts) = (node.identity.nodeID, node.writeQueue, node.alerts)
         (self.limits, self.server, self.client, self.settings) = (limits, server, client, settings)
-        (own, routing, verifier, roster) = (
-            runner.identity.nodeID, runner.routing, runner.statementVerifier, runner.roster
-        )
-        (gate, writeQueue, alerts) = (runner.library.gate, runner.writeQueue, runner.alerts)
-        deliveries = Watched(BlockDeliveries(try runner.database.value(of: .blocks)))
-        storedExemptions = Mutex(try runner.database.value(of: .exemptions) ?? BlockList())
+        (self.routing, verifier, self.roster, self.gate) = (routing, node.verifier, roster, gate)
+        deliveries = Watched(BlockDeliveries(try database.value(of: .blocks)))
+        storedExemptions = Mutex(try database.value(of: .exemptions) ?? BlockList())
     }
 
     func run() async throws {

@@ -1,12 +1,14 @@
 import Catalogue
 import Certificates
 import Edge
+import NodeSettings
 import Operations
 import Overlay
 import Routing
 import ServiceLifecycle
 import Storage
 import Transport
+import Workers
 
 /// Builds the services that work in the background.
 extension NodeRunner {

@@ -1,11 +1,15 @@
+import Allowance
 import Edge
 import Library
+import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
 import Storage
 import Transport
+import Workers
 
 extension NodeRunner {
     /// The open sockets, and the parts that need them and that several services share.
@@ -42,6 +46,12 @@ extension NodeRunner {
         }
     }
 
+    var context: NodeContext {
+        NodeContext(
+            identity: identity, verifier: statementVerifier, inbox: inbox, writeQueue: writeQueue,
+            allowance: allowance, alerts: alerts, clock: clock)
+    }
+
     var cardUpdater: ContactCardUpdater {
         ContactCardUpdater(inbox: inbox, writeQueue: writeQueue, currentNetwork: currentNetwork, card: card)
     }
@@ -58,35 +68,53 @@ extension NodeRunner {
             refusesPrivate: !settings.isPrivate, authority: settings.tlsAuthority, now: { SystemClock.wallTime })
         (client.hasProof, client.receivers) = (inbox.hasProof, receivers)
         let dialBack = DialBackService(client: client)
+        let applications = try ApplicationInbox(
+            context, database, settings, card: card, currentNetwork: currentNetwork, locator: locator,
+            supporters: SupporterAdmission(context, roster: roster, library: library, routing: routing))
+        let moves = try MoveDesk(
+            context, database, currentNetwork: currentNetwork, follows: settings.followsBans,
+            hasMembers: overlay.initial.membership.memberCount > 0)
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             fileStore: fileStore, writeQueue: writeQueue, archive: try WithdrawalArchive(database), dialBack: dialBack,
             reports: FileReportInbox(try database.setting(.reports)),
-            applications: try ApplicationInbox(of: self), moves: try MoveDesk(of: self), supporters: roster,
+            applications: applications, moves: moves, supporters: roster,
             gate: library.gate,
             routing: routing, clock: clock,
             refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)
-        let indexes = try IndexContext(of: self, client: client)
+        let indexes = try IndexContext(
+            context, database, store: self.indexes, library: library, folder: folder, client: client, limits: limits,
+            networkName: settings.networkName)
         let networkName = try settings.networkName.map {
             NetworkName(
                 $0, certificates, client: client, inbox: inbox, writeQueue,
                 isDoubtful: try database.setting(.doubtfulNetworkName) != nil)
         }
-        let catchUp = try CatchUpService(indexes, of: self, buckets: buckets)
-        let vault = VaultService(catchUp, held: HeldIndexes(context: indexes, moves: peerRequests.moves))
+        let catchUp = try CatchUpService(
+            indexes, database, in: data, state: vaultState, overlay: overlay.initial, buckets: buckets,
+            restart: innerRestart)
+        let vault = VaultService(catchUp, held: HeldIndexes(context: indexes, moves: moves))
         let names = networkName.map {
             NameService(
                 indexes, name: $0, catchUp: catchUp, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
-        let (support, mirrors) = (SupportDesk(of: self, client), try MirrorDesk(of: self))
+        let support = SupportDesk(
+            roster: roster, publishers: supportedPublishers, copies: supportedCopies, card: card,
+            secureAddress: secureAddress, inbox: inbox, routing: routing, allowance: allowance, library: library,
+            website: website, folder: folder, settings: settings, clock: clock, client: client)
+        let mirrors = MirrorDesk(
+            roster: try MirrorRoster(
+                context, database, library: library, routing: routing,
+                periodStart: overlay.initial.ledger.state.period.starts),
+            library: library, budgets: budgets, allowance: allowance, locator: locator)
         let checker = LinkChecker(
             MemberURLs(client: client, routing: routing, inbox: inbox, isPrivate: settings.isPrivate), client: client,
             verifier: statementVerifier)
         let readers = try ReaderLimits(of: identity, in: database, settings)
         let server = try await server(
-            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, mirrors, checker,
+            peerRequests, client, buckets, IndexReceiver(catchUp, moves: moves), support, mirrors, checker,
             readers)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
@@ -123,13 +151,19 @@ extension NodeRunner {
                 writeQueue: writeQueue,
                 alerts: alerts, clock: clock),
             bill: bill,
-            liveSettings: liveSettings, reach: ReachService(of: self, server, client, liveSettings),
-            readers: try ReaderService(readers, of: self, server, client, liveSettings),
+            liveSettings: liveSettings,
+            reach: ReachService(
+                context, client, liveSettings,
+                ports: ExtraPorts(server, beside: settings.listen.port, keeping: settings.keptPorts),
+                urls: secureAddress, card: card, routing: routing),
+            readers: try ReaderService(
+                context, database, client, liveSettings, limits: readers, server: server, routing: routing,
+                roster: roster, gate: library.gate),
             memberURLs: checker.urls, vault: vault, names: names,
             recovery: try Recovery(vault, buckets, database, innerRestart), joiner: joiner,
             applicant: try Applicant(joiner, database, logger: logger),
             follower: Follower(
-                change: NetworkChange(desk: peerRequests.moves, joiner: joiner, settings: liveSettings, logger: logger)),
+                change: NetworkChange(desk: moves, joiner: joiner, settings: liveSettings, logger: logger)),
             mirrors: MirrorCommands(
                 service: MirrorService(
                     desk: mirrors, client: client, card: card, allowance: allowance, auditor: auditor(client, buckets),

@@ -1,8 +1,10 @@
 import Console
 import Edge
+import NodeSettings
 import Operations
 import ServiceLifecycle
 import Website
+import Workers
 
 /// Builds the operations, one part for each subject.
 extension NodeRunner {

@@ -4,11 +4,13 @@ import Edge
 import Foundation
 import Geography
 import Logging
+import NodeSettings
 import Operations
 import Overlay
 import Routing
 import Storage
 import Transport
+import Workers
 
 /// Starts the server that readers and other nodes reach.
 extension NodeRunner {

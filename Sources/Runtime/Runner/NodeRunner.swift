@@ -9,6 +9,7 @@ import Indexes
 import Library
 import Logging
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -17,6 +18,7 @@ import ServiceLifecycle
 import Storage
 import Transport
 import Website
+import Workers
 
 /// Builds and runs one node. It creates the parts in this order: storage, identity, state machine (the overlay),
 /// allowance, servers.

@@ -3,6 +3,7 @@ import Catalogue
 import Edge
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -12,6 +13,7 @@ import Storage
 import Synchronization
 import Transport
 import Website
+import Workers
 
 /// Both sides of support, for the public server and for the operator. See Sources/Design/Outside.md#supporters.
 struct SupportDesk: Sendable {
@@ -37,14 +39,6 @@ struct SupportDesk: Sendable {
     /// When this node has joined a publisher's network, its copies stay so long. `Fetcher` reads from them, since the publisher may
     /// not be able to afford sending them again.
     private static let handoverTime = Duration.seconds(3600)
-
-    init(of runner: NodeRunner, _ client: PeerClient) {
-        self.client = client
-        (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)
-        (card, secureAddress, inbox, routing) = (runner.card, runner.secureAddress, runner.inbox, runner.routing)
-        (allowance, library, website) = (runner.allowance, runner.library, runner.website)
-        (folder, settings, clock) = (runner.folder, runner.settings, runner.clock)
-    }
 
     var address: NodeAddress { NodeAddress(card.url, secureURL: secureAddress.url) }
 

@@ -4,6 +4,7 @@ import Operations
 import Primitives
 import Synchronization
 import Transport
+import Workers
 
 /// Offers this node's help to publishers, and asks again until their orders arrive. It also carries out what the operator
 /// changes about support.

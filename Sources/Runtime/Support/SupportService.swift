@@ -9,6 +9,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Runs a link to each supporter of this node. For the publishers that it supports itself, it fetches the offered files.
 struct SupportService: Service {

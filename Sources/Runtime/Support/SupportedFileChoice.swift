@@ -6,6 +6,7 @@ import Overlay
 import Primitives
 import Storage
 import Transport
+import Workers
 
 /// Reads which of this node's files a supporter may hold, and plans its next copies.
 struct SupportedFileChoice: Sendable {

@@ -4,6 +4,7 @@ import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// A publisher that this node supports, or has offered to.
 struct SupportedPublisher: Codable, Equatable, Sendable {

@@ -8,6 +8,7 @@ import Primitives
 import Routing
 import Storage
 import Transport
+import Workers
 
 /// Answers those offers of support on which the operator need not decide.
 struct SupporterAdmission: Sendable {
@@ -19,9 +20,9 @@ struct SupporterAdmission: Sendable {
     private let routing: Edge.RoutingTable
     private let writeQueue: DurableWriteQueue
 
-    init(of runner: NodeRunner) {
-        (roster, own, inbox, clock) = (runner.roster, runner.identity.nodeID, runner.inbox, runner.clock)
-        (library, routing, writeQueue) = (runner.library, runner.routing, runner.writeQueue)
+    init(_ node: NodeContext, roster: SupporterRoster, library: Library, routing: Edge.RoutingTable) {
+        (own, inbox, clock, writeQueue) = (node.identity.nodeID, node.inbox, node.clock, node.writeQueue)
+        (self.roster, self.library, self.routing) = (roster, library, routing)
     }
 
     /// - Returns: no state if the operator has to decide.

@@ -8,6 +8,7 @@ import Overlay
 import Primitives
 import Routing
 import Transport
+import Workers
 
 /// Carries out the steps of one supporter's `OutsideHolder`, and tells the router what it can serve.
 struct SupporterLink {

@@ -5,6 +5,7 @@ import Overlay
 import Primitives
 import Storage
 import Synchronization
+import Workers
 
 /// A node that the operator has accepted as a supporter.
 struct Supporter: Codable, Equatable, Sendable {

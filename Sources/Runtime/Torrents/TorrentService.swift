@@ -8,6 +8,7 @@ import Routing
 import Synchronization
 import Torrent
 import Transport
+import Workers
 
 /// Knows this node's torrents, and asks other holders what they do for one.
 final class TorrentService: TorrentSource {

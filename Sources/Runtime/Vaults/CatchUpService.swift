@@ -3,6 +3,7 @@ import Dispatch
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -10,6 +11,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Does the duties of `CatchUp`, and makes the gate and `status` follow it.
 final class CatchUpService: Service {
@@ -33,13 +35,17 @@ final class CatchUpService: Service {
     /// What counts as spent by other runs.
     private let counted: Mutex<(periodEnds: WallTime, bytes: ByteCount)>
 
-    init(_ context: IndexContext, of runner: NodeRunner, buckets: BucketService) throws {
-        (self.context, stores, files) = (context, StoreVault(context, buckets), VaultFiles(data: runner.data))
-        (records, restart) = (VaultRecords(runner.database), runner.innerRestart)
-        machine = Mutex(CatchUp(of: context.own, runner.vaultState, steps: try runner.database.steps()))
-        counted = Mutex((runner.overlay.initial.ledger.state.period.ends, context.allowance.usage.spent.sum))
-        assumed = Mutex(try AssumedSpending(in: runner.database))
-        follow(context.ranked(forVaultOf: context.own, among: runner.overlay.initial.membership.members))
+    /// - Parameter overlay: as it is when the node starts.
+    init(
+        _ context: IndexContext, _ database: Database, in data: DataDirectory, state: VaultState,
+        overlay: borrowing OverlayNode, buckets: BucketService, restart: InnerRestart
+    ) throws {
+        (self.context, stores, files) = (context, StoreVault(context, buckets), VaultFiles(data: data))
+        (records, self.restart) = (VaultRecords(database), restart)
+        machine = Mutex(CatchUp(of: context.own, state, steps: try database.steps()))
+        counted = Mutex((overlay.ledger.state.period.ends, context.allowance.usage.spent.sum))
+        assumed = Mutex(try AssumedSpending(in: database))
+        follow(context.ranked(forVaultOf: context.own, among: overlay.membership.members))
         buckets.sweeper.mayDelete.value = { [weak self] in try await self?.isUndisputed() == true }
     }
 

@@ -1,13 +1,16 @@
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
 import Indexes
 import Library
 import Logging
+import NodeSettings
 import Operations
 import Primitives
 import Storage
 import Transport
+import Workers
 
 /// The version of its own vault that a node has on its disk: the last one that it has made or fetched.
 struct LocalVault: Sendable {
@@ -24,7 +27,7 @@ struct LocalVault: Sendable {
     /// Makes a database of it, which lasts as long as the call.
     /// - Parameter body: gets the path of that, and the vault's files.
     func unpack<Value>(_ body: (String, [String: [UInt8]]) throws -> Value) throws -> Value {
-        try LocalNode.withPrivateFolder(at: data.path + "/catching-up") { folder in
+        try withPrivateFolder(at: data.path + "/catching-up") { folder in
             let path = DataDirectory(named: folder).databasePath
             let files = try store.read(index, sealedWith: key, atMost: .max) { reader, _ in
                 try Database.make(at: path, from: reader)
@@ -50,9 +53,9 @@ struct LocalVault: Sendable {
         {
             // A snapshot of a running node starts as after a crash. If no later version exists, the node has not passed its mark,
             // unless no place could be reached. A power cut is rare enough to allow for that too.
-            if let mark = state.mark { try LocalNode.raiseSpent(to: mark, in: database, settings) }
+            if let mark = state.mark { try database.raiseSpent(to: mark, settings) }
             if boot != NetworkInterfaces().boot {
-                try LocalNode.raiseSpent(to: version.note.bound, in: database, settings)
+                try database.raiseSpent(to: version.note.bound, settings)
                 logger.notice(
                     "The machine has lost power or was set back, so the node counts all that it may have sent; `\(program) allowance --used` corrects that."
                 )
@@ -80,7 +83,7 @@ struct LocalVault: Sendable {
         let (version, own) = try (found.completed(by: Database(at: path).steps()), Lineage(database.steps()))
         guard before.isBehind(version, with: own) else { return nil }
         if case let isEstimate = before.lacksSpending(of: version, with: own), isEstimate || before.isRestored {
-            try LocalNode.raiseSpent(to: version.note.bound, isEstimate: isEstimate, in: database, settings)
+            try database.raiseSpent(to: version.note.bound, isEstimate: isEstimate, settings)
         }
         var state = before
         let endsFork = state.take(version, over: own, at: SystemClock.wallTime)

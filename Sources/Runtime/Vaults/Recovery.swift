@@ -4,12 +4,14 @@ import Catalogue
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Tells the operator what depends on this disk, and lets a restored node go on by itself.
 final class Recovery: RecoveryOperations {

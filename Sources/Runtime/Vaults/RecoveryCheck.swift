@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Indexes
+import NodeSettings
 import Operations
 import Primitives
 import Storage

@@ -4,6 +4,7 @@ import Operations
 import Primitives
 import Storage
 import Synchronization
+import Workers
 
 /// Keeps the vault current in the bucket of the setting `store`. Only the store's keeper writes it, so that trying out a
 /// backup cannot replace it. Other copies write their changes to its annex.

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Indexes
+import NodeSettings
 import Operations
 import Primitives
 import Storage
@@ -25,8 +26,8 @@ struct VaultFiles {
 
     /// By their paths in the data directory.
     func read() -> [String: [UInt8]] {
-        var (files, ignored) = ([String: [UInt8]](), LocalNode.Backup())
-        for name in LocalNode.settingsFiles(in: data, &ignored) + ["identity.key"] {
+        var files: [String: [UInt8]] = [:]
+        for name in SettingsFiles(in: data).names + ["identity.key"] {
             let file = FileHandle(forReadingAtPath: "\(data.path)/\(name)")
             guard let bytes = try? file?.read(upToCount: Self.lengthLimit + 1), bytes.count <= Self.lengthLimit else {
                 continue
@@ -75,7 +76,7 @@ struct VaultFiles {
     /// An allowance that was lowered after a snapshot must not wait for the owner.
     private func lowerLimits(to yaml: String) throws {
         let file = try SettingsFile(yaml: yaml, path: newerSettingsPath)
-        let newer = try Settings(SettingsLayers(overrides: [:], environment: [:], file: file), data: data.path)
+        let newer = try Settings(file, data: data.path)
         let present = try Settings(environment: [:], data: data.path)
         var lower: [Settings.Key: String] = [:]
         if newer.allowance.period == present.allowance.period, newer.share <= present.share {

@@ -3,6 +3,7 @@ import Dispatch
 import Indexes
 import Library
 import Membership
+import NodeSettings
 import Operations
 import Overlay
 import Primitives
@@ -10,6 +11,7 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
+import Workers
 
 /// Keeps this node's vault current at a few members and in its store, as far as `CatchUp` allows. See
 /// Sources/Design/Recovery.md#vaults.

@@ -2,6 +2,7 @@ import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
+import NodeSettings
 import Primitives
 import Runtime
 

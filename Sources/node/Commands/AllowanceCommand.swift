@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import NodeSettings
 import Operations
 import Primitives
 import Runtime

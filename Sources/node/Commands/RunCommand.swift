@@ -1,4 +1,5 @@
 import ArgumentParser
+import NodeSettings
 import Primitives
 import Runtime
 

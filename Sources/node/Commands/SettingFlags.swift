@@ -1,4 +1,5 @@
 import ArgumentParser
+import NodeSettings
 import Runtime
 
 /// A flag for each declared setting. The argument parser finds flags in a type's mirror, and decodes their values by the

@@ -3,6 +3,7 @@ import ArgumentParser
 import Drawing
 import Estimation
 import Glibc
+import NodeSettings
 import Primitives
 import Runtime
 import Serving

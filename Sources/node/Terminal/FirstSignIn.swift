@@ -1,3 +1,4 @@
+import NodeSettings
 import Operations
 import Primitives
 import Runtime

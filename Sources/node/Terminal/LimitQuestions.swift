@@ -1,5 +1,6 @@
 import Allowance
 import Foundation
+import NodeSettings
 import Primitives
 import Runtime
 

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import NodeSettings
 import Primitives
 import Runtime
 

@@ -1,6 +1,7 @@
 import CDispatch
 import CoreFoundation
 import Foundation
+import NodeSettings
 import Primitives
 import Runtime
 import Simulation

@@ -4,6 +4,7 @@ import Primitives
 import Transport
 
 @testable import Geography
+@testable import NodeSettings
 @testable import Runtime
 
 extension Subject {

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 import Transport
 
+@testable import NodeSettings
 @testable import Runtime
 
 /// The program under test.

@@ -9,6 +9,7 @@ import Testing
 import Transport
 
 @testable import Runtime
+@testable import Workers
 
 @Suite struct InboxTests {
     private let wake = OverlayNode.Event.wake
