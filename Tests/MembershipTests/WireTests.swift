@@ -70,19 +70,25 @@ import Testing
     }
 
     @Test func `statements keep within their limits`() throws {
-        for item in Self.statements {
-            switch item {
-            case .card(let card): #expect(card.wireBytes.count <= ContactCard.byteLimit)
-            case .status(let status): #expect(status.wireBytes.count <= 112)
-            case .vote, .departure: break
-            }
+        let version = StatementVersion.limit - 1
+        let status = ResourceStatus(
+            node: ShortID(.max), version: version, remaining: QuantisedByteCount(.max), load: 7,
+            freeDisk: QuantisedByteCount(.max),
+            coordinate: NetworkCoordinate(x: .min, y: .min, z: .min, height: .max, error: .max),
+            signature: Self.signature)
+        let vote = FailureVote(
+            subject: ShortID(.max), issuer: ShortID(.max), version: version, signature: Self.signature)
+        let departure = Departure(node: ShortID(.max), version: version, signature: Self.signature)
+        #expect([status.wireCount, vote.wireCount, departure.wireCount].allSatisfy { $0 <= 112 })
+        // A card is refused exactly if it is too large, although each of its parts is within its own limit.
+        let cards = (1...190).map {
+            Self.card(name: String(repeating: "n", count: 64), url: "http://" + String(repeating: "u", count: $0))
         }
-        // Two long cards and a status fit beside a pulse.
-        let longest = Self.card(
-            name: String(repeating: "n", count: 64), url: "http://" + String(repeating: "u", count: 100))
-        try longest.checkLimits()
-        let envelope = Envelope(Self.messages[0], news: [.card(longest), .card(longest), Self.statements[3]])
-        #expect(envelope.wireBytes.count <= Envelope.limit)
+        let fits = cards.map { $0.wireCount <= ContactCard.byteLimit }
+        #expect(cards.map { (try? $0.checkLimits()) != nil } == fits && Set(fits) == [true, false])
+        // Two of the largest cards fit beside a pulse.
+        let largest = try #require(cards.first { $0.wireCount == ContactCard.byteLimit })
+        #expect(Envelope(Self.messages[0], news: [.card(largest), .card(largest)]).wireBytes.count <= Envelope.limit)
     }
 
     @Test func `an envelope cut short or lengthened anywhere is refused`() {

@@ -31,6 +31,15 @@ struct SigningInTests {
         local.protection = .loopback
         let reply = try await local.submit("/-/sign-in", ["name": " Olga ", "password": Site.password])
         #expect(reply.fields["Set-Cookie"]?.hasSuffix("; HttpOnly; SameSite=Lax") == true)
+        let secure = try await site.visitor.submit("/-/sign-in", ["name": "olga", "password": Site.password])
+        let cookie = try #require(secure.fields["Set-Cookie"])
+        #expect(cookie.hasPrefix("__Host-") && cookie.hasSuffix("; HttpOnly; SameSite=Lax; Secure"))
+        // A browser sends the cookie along with a form of a neighbouring host.
+        var (neighbour, form) = (olga, ["action": "registration", "open": "on"])
+        neighbour.fields["Origin"] = "https://blog.attic.example"
+        #expect(try await neighbour.submit("/-/accounts", form).status == .forbidden)
+        form = ["name": "eve", "password": Site.password]
+        #expect(try await site.visitor.submit("/-/register", form).status == .notFound)
     }
 
     @Test func `five wrong passwords stop one address, and no other`() async throws {

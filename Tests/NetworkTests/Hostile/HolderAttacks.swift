@@ -53,9 +53,10 @@ enum HolderAttacks {
     }
 
     /// Serves the file with the given lie, and answers all other requests properly. Calls `asked` with each member that
-    /// requests the file.
+    /// requests the file, and `lied` for each answer that is the lie.
     private static func serve(
-        _ file: PostedFile, _ lie: Lie, _ stage: Stage, asked: @escaping @Sendable (NodeID) -> Void = { _ in }
+        _ file: PostedFile, _ lie: Lie, _ stage: Stage, asked: @escaping @Sendable (NodeID) -> Void = { _ in },
+        lied: @escaping @Sendable () -> Void = {}
     ) {
         let mallory = stage.mallory
         mallory.server.answer { request in
@@ -81,7 +82,10 @@ enum HolderAttacks {
             let isAudit =
                 PeerClient.fitsAudit(0..<Int64(wanted.count))
                 && request.fields["user-agent"] == PeerClient.browserFields[0].value
-            guard isAudit else { return lie.reply(wanted, of: file.bytes) }
+            guard isAudit else {
+                lied()
+                return lie.reply(wanted, of: file.bytes)
+            }
             let span = "Content-Range: bytes \(wanted.lowerBound)-\(wanted.upperBound - 1)/\(file.bytes.count)"
             return .whole(status: 206, fields: [span], body: Array(file.bytes[wanted]))
         }
@@ -104,7 +108,8 @@ enum HolderAttacks {
         Attack(name: "holder of an honest file, sends \(lie.rawValue)") { stage in
             let number = UInt64(Lie.allCases.firstIndex(of: lie) ?? 0)
             let (file, link) = try await stage.post("lie \(number).bin", .mebibytes(8), seed: 60 + number, replicas: 0)
-            serve(file, lie, stage)
+            let lies = Mutex(0)
+            serve(file, lie, stage, lied: { lies.withLock { $0 += 1 } })
             defer { stage.mallory.bePolite() }
             try await stage.mallory.lure(file, stage)
             var copies: [String] = []
@@ -114,12 +119,15 @@ enum HolderAttacks {
             }
             #expect(try await stage.isServed(link, file.source))
             #expect(try await stage.isFetched(link, file.source))
-            let asked = stage.mallory.server.requests.count {
-                $0.hasPrefix("GET /f/\(file.id)/") && !$0.contains("?sample")
+            let (id, told) = (file.id.description, lies.withLock { $0 })
+            #expect(told > 0)
+            for target in stage.targets {
+                let copy = try Data(contentsOf: target.node.directory.appending(path: "files/\(id.prefix(2))/\(id)"))
+                let isRight = copy == Data(file.bytes)
+                #expect(isRight, "the copy at \(target.node.name)")
             }
-            #expect(asked > 0)
             try await stage.mallory.announce(file, .gone, to: stage.targets)
-            return "three copies, right, after \(took.components.seconds) s; asked the liar \(asked) times"
+            return "three copies, right, after \(took.components.seconds) s; the liar has lied \(told) times"
         }
     }
 
@@ -130,7 +138,7 @@ enum HolderAttacks {
         await mallory.introduce(to: stage.targets, mallory.identity.sign(card).value)
         let (file, link) = try await stage.post("plain.bin", .mebibytes(2), seed: 80, replicas: 0)
         let bitten = Mutex<Set<NodeID>>([])
-        serve(file, .flipped, stage) { asker in bitten.withLock { _ = $0.insert(asker) } }
+        serve(file, .flipped, stage, asked: { asker in bitten.withLock { _ = $0.insert(asker) } })
         defer { mallory.bePolite() }
         try await mallory.announce(file, .complete, to: stage.targets)
         try await Task.sleep(for: .seconds(2))
