@@ -38,6 +38,8 @@ class Job:
     name: str
     arguments: list[str]
     timing: Timing = Timing.REAL
+    # After so many seconds, it has hung.
+    time_limit: float = 900
 
     def command(self, log: Path) -> list[str]:
         return self.arguments

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import pkgutil
 import re
 import shutil
 import signal
@@ -21,6 +22,7 @@ from results import is_success, summary
 from schedule import Schedule
 
 LOGS = Path(".build/test-logs")
+LONG_LOGS = Path(".build/long-test-logs")
 SCENES = LOGS / "scenes.txt"
 RELEASED = "../shared/released/90eb9d10/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
@@ -31,6 +33,8 @@ SENSITIVE_SCENES = {
     # A publisher measures its friends, and rightly keeps its readers from one that lacks processor time.
     ("clients", "light"), ("clients", "heavy"), ("reach", "broken_downloads"), ("newcomer", "package"),
 }  # fmt: skip
+# In seconds.
+LONG_TIME_LIMIT = 4 * 3600
 
 
 class Run:
@@ -78,15 +82,31 @@ class Run:
             command = [sys.executable, "Tests/EndToEnd/run", test, "--part", scene, "--node", node]
             yield Job(f"as a user: {test} {scene}", command, Timing.SENSITIVE if (test, scene) in SENSITIVE_SCENES else Timing.REAL)
 
-    def test(self, built: Path) -> Processes:
+    def usual_jobs(self, lints: bool) -> list[Job]:
+        self.install()
+        built = self.build(lints)
+        node = os.environ.setdefault("POTLUCK_NODE", str(built / "node"))
+        os.environ.setdefault("POTLUCK_COUNTRIES", str(countries.write_excerpt(Path(".build/countries"))))
+        jobs = [job for job in self.scripts(node) if self.only.search(job.name)]
+        return jobs + list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events", self.only)
+
+    def long_jobs(self) -> list[Job]:
+        with self.timed("build"):
+            node = os.environ.get("POTLUCK_NODE") or subprocess.check_output(["deploy/build"], text=True).strip()
+        jobs = [
+            Job(
+                f"long: {test}", [sys.executable, "Tests/EndToEnd/run", test, "--node", node],
+                Timing.VIRTUAL if test == "losers" else Timing.REAL, LONG_TIME_LIMIT,
+            )
+            for _, test, _ in pkgutil.iter_modules(["Tests/EndToEnd/long_tests"])
+        ]  # fmt: skip
+        return [job for job in jobs if self.only.search(job.name)]
+
+    def test(self, jobs: list[Job], logs: Path) -> Processes:
+        if not jobs:
+            sys.exit(f"No test has a name that matches “{self.only.pattern}”; some run only with --all or --long.")
         with self.timed("tests"):
-            node = os.environ.setdefault("POTLUCK_NODE", str(built / "node"))
-            os.environ.setdefault("POTLUCK_COUNTRIES", str(countries.write_excerpt(Path(".build/countries"))))
-            jobs = [job for job in self.scripts(node) if self.only.search(job.name)]
-            jobs += list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events", self.only)
-            if not jobs:
-                sys.exit(f"No test has a name that matches “{self.only.pattern}”; some run only with --all.")
-            processes = Processes(Schedule(jobs, costs.read(), PROCESSORS), LOGS)
+            processes = Processes(Schedule(jobs, costs.read(), PROCESSORS), logs)
             for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
                 signal.signal(number, lambda *_: processes.cancel())
             processes.run()
@@ -101,21 +121,25 @@ def pattern(text: str) -> re.Pattern[str]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="deploy/test", description=__doc__, epilog=f"The logs are kept in {LOGS}.")
+    parser = argparse.ArgumentParser(prog="deploy/test", description=__doc__, epilog=f"The logs are kept in {LOGS} and {LONG_LOGS}.")
     parser.add_argument("--all", action="store_true", help="add further browsers, servers and clients, and a clean Debian")
+    parser.add_argument("--long", action="store_true", help="run the long tests instead, with a release; this takes hours")
     parser.add_argument("--lint", action="store_true", help="run Tests/Lint/run during the build")
     parser.add_argument("--no-skips", action="store_true", help="fail if a test cannot run on this machine")
     parser.add_argument("--only", metavar="<pattern>", type=pattern, default="", help="a regular expression for suites and scenes")
     parser.add_argument("--save-costs", action="store_true", help="record the jobs' times, by which later runs order them")
     options = parser.parse_args()
-    if options.save_costs and options.only.pattern:
+    if options.long and (options.all or options.lint):
+        parser.error("--long runs only the long tests, so it takes neither --all nor --lint")
+    if options.save_costs and options.only.pattern and not options.long:
         parser.error("--save-costs takes a whole run, without --only")
-    shutil.rmtree(LOGS, ignore_errors=True)
-    LOGS.mkdir(parents=True)
+    logs = LONG_LOGS if options.long else LOGS
+    if not options.long:
+        shutil.rmtree(logs, ignore_errors=True)
+    logs.mkdir(parents=True, exist_ok=True)
     run = Run(options.only, options.all)
     with run.timed("in all"):
-        run.install()
-        processes = run.test(run.build(options.lint))
+        processes = run.test(run.long_jobs() if options.long else run.usual_jobs(options.lint), logs)
     if processes.is_cancelled:
         sys.exit("The tests were interrupted.")
     if options.save_costs:

@@ -18,8 +18,8 @@ from schedule import Schedule
 
 # Linux gives ports from 32768 on to sockets that do not choose their own.
 PORTS = range(20_000, 32_000, 250)
-# A job that takes longer than this has hung, and then has so long to clean up: seconds.
-TIME_LIMIT, STOP_LIMIT = 900, 30
+# A job that has hung has so many seconds to clean up.
+STOP_LIMIT = 30
 # `nice` would not do: as root, the threads of a Swift program set their niceness back to zero.
 BACKGROUND = ["chrt", "--idle", "0"]
 
@@ -29,7 +29,7 @@ class Process:
         self.job, self.port, self.is_background = job, port, is_background
         self.log = logs / (re.sub(r"\W+", "-", job.name).strip("-") + ".log")
         self.started = time.monotonic()
-        self.deadline, self.is_stopping = self.started + TIME_LIMIT, False
+        self.deadline, self.is_stopping = self.started + job.time_limit, False
         self.mark = secrets.token_hex(16)
         with self.log.open("wb") as output:
             self.child = subprocess.Popen(
@@ -100,7 +100,7 @@ class Processes:
             process.stop()
         elif process.is_background and self.schedule.has_jobs_in_real_time and not process.is_stopping:
             # It may get no processor time until those have ended.
-            process.deadline = time.monotonic() + TIME_LIMIT
+            process.deadline = time.monotonic() + process.job.time_limit
         elif time.monotonic() >= process.deadline:
             process.stop()
 

@@ -58,17 +58,16 @@ class RunnerTests(unittest.TestCase):
 
     def test_the_time_limit_of_the_background_begins_when_the_foreground_has_ended(self):
         processes = Processes(Schedule([real := Job("real", [])], {}, 2), self.folder)
-        starved = mock.Mock(is_background=True, is_stopping=False, deadline=0)
-        with mock.patch("processes.TIME_LIMIT", 0):
-            processes.watch(starved)
-            starved.stop.assert_not_called()
-            processes.schedule.waiting.remove(real)
-            processes.watch(starved)
-            starved.stop.assert_called_once()
+        starved = mock.Mock(is_background=True, is_stopping=False, deadline=0, job=Job("virtual", [], time_limit=0))
+        processes.watch(starved)
+        starved.stop.assert_not_called()
+        processes.schedule.waiting.remove(real)
+        processes.watch(starved)
+        starved.stop.assert_called_once()
 
     def test_a_job_that_hangs_fails_whatever_its_exit_status_is(self):
-        with mock.patch("processes.TIME_LIMIT", 0):
-            self.assertEqual(self.run_jobs(Job("hung", ["sh", "-c", "trap 'exit 0' TERM; sleep 600"])), {"hung": "failed"})
+        hung = Job("hung", ["sh", "-c", "trap 'exit 0' TERM; sleep 600"], time_limit=0)
+        self.assertEqual(self.run_jobs(hung), {"hung": "failed"})
 
     def test_a_failed_job_leaves_no_process_behind(self):
         lock = str(self.folder / "lock")

@@ -1,4 +1,8 @@
-"""What a node and its three friends send each other for each thing that it does, counted on the wire."""
+"""What a node and its three friends send each other for each thing that it does, counted on the wire.
+
+These are an idle hour, a post, a change, a withdrawal, a first read at a source, a dead link and a restart. `--files`
+is the number of other files. It takes root.
+"""
 
 import http.client
 import os

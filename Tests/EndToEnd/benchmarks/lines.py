@@ -1,4 +1,8 @@
-"""Machines behind lines whose speeds their nodes are not told, and readers in Germany who download over https."""
+"""Machines behind lines whose speeds their nodes are not told, and readers in Germany who download over https.
+
+The parts have a slow friend, a crowd on five lines, the owner's website and file during a crowd, and a line that
+changes. It takes root.
+"""
 
 import itertools
 import os

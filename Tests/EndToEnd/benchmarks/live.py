@@ -1,4 +1,8 @@
-"""A live stream from a publisher on 20 Mbit/s with two friends. HLS_JS has to name a file with a release of hls.js."""
+"""A live stream from a publisher on 20 Mbit/s with two friends. HLS_JS has to name a file with a release of hls.js.
+
+The part `stream` has 30 minutes from ffmpeg, with 24 viewers, ffmpeg and Chromium. The part `segments` measures what
+10,000 segments leave behind. It takes root.
+"""
 
 import http.server
 import json

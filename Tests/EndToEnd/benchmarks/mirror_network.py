@@ -1,4 +1,7 @@
-"""A project's node with many mirrors: a release among troubled ones, and its rate of redirects beside mirrorbits."""
+"""A project's node with many mirrors: a release among troubled ones, and its rate of redirects beside mirrorbits.
+
+mirrorbits has to be in the PATH. It takes root.
+"""
 
 import hashlib
 import http.client

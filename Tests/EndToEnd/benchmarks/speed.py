@@ -1,4 +1,8 @@
-"""Redirects and downloads, in turn with nginx."""
+"""Redirects and downloads, in turn with nginx.
+
+The node has its service's system-call filter and limits; with `--package <deb>`, it is the installed service, which
+takes root. `--part` chooses among the measurements, and `--files`, `--members` and `--seconds` make them smaller.
+"""
 
 import os
 import socket

@@ -88,3 +88,8 @@ def scenes_of(folder: str, name: str) -> list[ScenePlan]:
     """A module lists its `SCENES`, or is one scene with the function `measure`."""
     module = importlib.import_module(f"{folder}.{name}")
     return module.SCENES if hasattr(module, "SCENES") else [single(name, module.measure)]
+
+
+def summary_of(folder: str, name: str) -> str:
+    """The first paragraph of a module's first comment."""
+    return (importlib.import_module(f"{folder}.{name}").__doc__ or "").partition("\n\n")[0]

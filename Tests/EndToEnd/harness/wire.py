@@ -9,10 +9,11 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
 
-from .figures import Skipped
+from .figures import Broken, Skipped
 from .network import ENVIRONMENT
 
 CLONE_NEWNET = 0x40000000
+NODE_ADDRESS = "10.64.0.2"
 # Frames of Ethernet: TCP without options, and ARP.
 RESET = 54
 QUESTION = 42
@@ -26,18 +27,19 @@ class Sent:
 
 class Wire(AbstractContextManager):
     """Two network namespaces with a cable between them: the node in one, and in the other clients with any address of
-    10.80.0.0/13. Where none can be made (it takes root), both are on loopback, and nothing is counted."""
+    10.80.0.0/13."""
 
     def __init__(self) -> None:
         names = [f"potluck-{side}-{os.getpid()}" for side in ("node", "clients")]
         self.node, self.clients = names
-        self.counts = False
-        self.stack = ExitStack()
-        if run("ip", "netns", "add", self.node):
-            self.stack.callback(run, "ip", "netns", "delete", self.node)
-            if run("ip", "netns", "add", self.clients):
-                self.stack.callback(run, "ip", "netns", "delete", self.clients)
-                self.counts = self.lay()
+        with ExitStack() as stack:
+            for name in names:
+                if not run("ip", "netns", "add", name):
+                    raise Skipped("only root can make a network of its own; run this with sudo")
+                stack.callback(run, "ip", "netns", "delete", name)
+            if not self.lay():
+                raise Broken("the cable between the two networks could not be laid")
+            self.stack = stack.pop_all()
 
     def lay(self) -> bool:
         """Lays the cable; packets on it are as long as on Ethernet, so that each one's headers are counted."""
@@ -49,7 +51,7 @@ class Wire(AbstractContextManager):
                 (*inside, "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns", self.clients),
                 (*inside, "link", "set", "wire", "gso_max_segs", "1"),
                 (*outside, "link", "set", "wire", "gso_max_segs", "1"),
-                (*inside, "address", "add", "10.64.0.2/30", "dev", "wire"),
+                (*inside, "address", "add", f"{NODE_ADDRESS}/30", "dev", "wire"),
                 (*outside, "address", "add", "10.64.0.1/30", "dev", "wire"),
                 (*inside, "link", "set", "lo", "up"), (*outside, "link", "set", "lo", "up"),
                 (*inside, "link", "set", "wire", "up"), (*outside, "link", "set", "wire", "up"),
@@ -62,13 +64,9 @@ class Wire(AbstractContextManager):
         self.stack.close()
 
     @property
-    def node_address(self) -> str:
-        return "10.64.0.2" if self.counts else "127.0.0.1"
-
-    @property
     def inside_node(self) -> list[str]:
         """What a program is started with to run on the node's side."""
-        return ["ip", "netns", "exec", self.node] if self.counts else []
+        return ["ip", "netns", "exec", self.node]
 
     def connect(self, port: int, address: str, receive_buffer: int) -> socket.socket:
         """A connection of a client with an address of its own; it does not wait for bytes."""
@@ -76,8 +74,8 @@ class Wire(AbstractContextManager):
         try:
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
             connection.settimeout(2)
-            connection.bind((address if self.counts else "127." + address.split(".", 1)[1], 0))
-            connection.connect((self.node_address, port))
+            connection.bind((address, 0))
+            connection.connect((NODE_ADDRESS, port))
         except OSError:
             connection.close()
             raise
@@ -85,8 +83,6 @@ class Wire(AbstractContextManager):
         return connection
 
     def socket(self) -> socket.socket:
-        if not self.counts:
-            return socket.socket()
         # A socket belongs to the namespace that its thread was in when it was made.
         with open("/proc/thread-self/ns/net") as home, open(f"/run/netns/{self.clients}") as away:
             enter(away.fileno())

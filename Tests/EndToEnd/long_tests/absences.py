@@ -1,4 +1,9 @@
-"""What a node misses while it is away, and what its return costs."""
+"""What a node misses while it is away, and what its return costs.
+
+No file of 20,000 that are withdrawn while holders are stopped, killed or suspended may return. Five restarts with
+100,000 files must cost little of shares of 8 GB. It takes `--part` and `--files`. POTLUCK_WITHDRAWALS=20000 makes the
+suite `AbsenceTests` simulate as many withdrawals.
+"""
 
 import os
 import signal

@@ -1,4 +1,8 @@
-"""The program for arm64 under emulation, beside that for amd64. An emulator shows neither ARM's speed nor its weaker memory ordering."""
+"""The program for arm64 under emulation, beside that for amd64. An emulator shows neither ARM's speed nor its weaker memory ordering.
+
+It builds that program, and checks copies in both directions over https, the data of every release, and the count of
+bytes with a kernel of 16 KiB pages. It takes root, on amd64.
+"""
 
 import json
 import time

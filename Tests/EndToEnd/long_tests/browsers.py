@@ -34,7 +34,8 @@ class Case:
 CASES = (
     Case("no other node has the file", (), ("lima",)),
     Case("a node near the reader has it", ("bonn",), ("lima", "bonn")),
-    Case("that node has lost its copy, and a third has one", ("bonn", "oslo"), ("lima", "bonn", "oslo")),
+    # The reader has one redirect left, so it goes back to the publisher, which surely has the file.
+    Case("that node has lost its copy, and a third has one", ("bonn", "oslo"), ("lima", "bonn", "lima")),
     Case("the node near the reader has no certificate", ("ulm",), ("lima",)),
 )
 

@@ -205,9 +205,16 @@ class CertifiedNode(Node):
 
 
 class NginxOnPort80(Nginx):
-    """As it is set up without a certificate."""
+    """Has no certificate, and forwards everything."""
 
-    changes = ((r"^ *(listen .*443|ssl_certificate).*\n", ""),)
+    def configuration(self) -> str:
+        return f"""
+            server {{
+                listen 80;
+                server_name {NAME};
+                location / {{ proxy_pass http://127.0.0.1:{PORT}; }}
+            }}
+        """
 
 
 class NginxForChecks(Nginx):

@@ -1,4 +1,8 @@
-"""The image of deploy/image in Podman, by deploy/compose.yaml and by hand. No container has a terminal."""
+"""The image of deploy/image in Podman, by deploy/compose.yaml and by hand. No container has a terminal.
+
+It goes from an empty volume to a supporter, and has restarts, other users without capabilities, and an update from
+version 0.4.0. It takes root.
+"""
 
 import functools
 import json

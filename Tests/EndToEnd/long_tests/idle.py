@@ -1,4 +1,8 @@
-"""What sixty idle nodes with the default settings send in their first hour, counted at their interfaces."""
+"""What sixty idle nodes with the default settings send in their first hour, counted at their interfaces.
+
+In the second half, no interface may send more than 1 % of a share of 8 GB, projected to 31 days. `--nodes` sets their
+number, and `--minutes` the length of each half. It takes root.
+"""
 
 import statistics
 import time

@@ -1,4 +1,8 @@
-"""Feeds, stable names and trees at the network's name, while their publisher runs and after it has died."""
+"""Feeds, stable names and trees at the network's name, while their publisher runs and after it has died.
+
+apt, ffmpeg and podcastparser read them, also with a second publisher and after a ban. `--long` measures a change in a
+tree of 100,000 files instead. It takes root.
+"""
 
 import os
 import re

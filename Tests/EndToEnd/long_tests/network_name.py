@@ -1,5 +1,9 @@
 """A network with a name of its own: what becomes of its links, and of a new member's certificate, when the publisher's
-machine is gone."""
+machine is gone.
+
+The same is tried with nodes that answer for the name as name servers, and with a node behind nginx that has the lines
+from the manual. It takes root.
+"""
 
 import os
 import re
@@ -21,8 +25,10 @@ from harness.figures import Broken, Figures, seconds
 from harness.lan import SWITCH, Host, Lan
 from harness.network import ENVIRONMENT, ROOT, Folder, Node, Plan, sha256, until
 from harness.websites import Nginx
+from harness.wire import own_loopback
 
 NAME = "cdn.friends.example"
+OWN_NAME = "files.anna.example"
 PORT = 8080
 # The network's name leads to the first three members, to Anna first. She posts the file. Dora joins later.
 LISTED = ("anna", "ben", "carl")
@@ -129,6 +135,7 @@ def behind_web_server(program: str, folder: Folder, figures: Figures) -> None:
         figures.title(f"The name {NAME}: nginx uses ports 80 and 443, and passes requests on")
         other_site = world.authority.certify("other.example")
         nginx = NginxForNetworkName(folder.folder("nginx"), anna.where.namespace, other_site)
+        nginx.printed = printed_configuration(program, folder).replace(OWN_NAME, NAME)
         stack.callback(nginx.stop)
         nginx.launch()
         until(10, lambda: nginx.check() or anna.opens("http://other.example/"), "nginx answers")
@@ -147,6 +154,19 @@ def behind_web_server(program: str, folder: Folder, figures: Figures) -> None:
         for kind in ("networkName", "networkNameCertificate"):
             for problem in anna.troubles(kind):
                 figures.note(problem)
+
+
+def printed_configuration(program: str, folder: Folder) -> str:
+    """What a node prints that stands behind nginx already."""
+    with own_loopback():
+        node = Node(program, Plan("printer", "DE"), folder.path, PORT)
+        node.succeed("init", *node.settings)
+        node.start("run", "--url", f"https://{OWN_NAME}", "--trusted-proxies", "127.0.0.1")
+        try:
+            until(20, node.is_up, "the node answers")
+            return node.succeed("web-server", "nginx")
+        finally:
+            node.stop()
 
 
 CASES = [addresses_in_dns, answered_by_nodes, behind_web_server]

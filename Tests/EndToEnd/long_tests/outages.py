@@ -1,5 +1,9 @@
 """Two nodes in networks of their own, and a day's faults in five minutes, while twenty people read all the time: how
-long anybody waits, and how soon everything works again."""
+long anybody waits, and how soon everything works again.
+
+The faults are an interface that is down, a new address, a silent name server, closed ports, a full disk and a wrong
+clock. It takes root.
+"""
 
 import hashlib
 import http.client

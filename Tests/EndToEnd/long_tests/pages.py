@@ -1,5 +1,8 @@
-"""Opens every page in Chromium, on a phone and a desktop, light and dark, with 0, 3 and 500 files. Checks each with
-axe, and saves a screenshot. `--keep` keeps them."""
+"""Opens pages in Chromium, on a phone and a desktop, light and dark. Checks each with axe, and saves a screenshot.
+
+The scene `all` has every page with 0, 3 and 500 files. The scene `first` has the owner's first page at a new node, in an
+ordinary month, in a crowd and with a used-up share. `--keep` keeps the screenshots.
+"""
 
 import base64
 import importlib
@@ -17,7 +20,9 @@ from harness.authorities import Authority
 from harness.browser_window import Window, window
 from harness.figures import Figures
 from harness.network import WORLD, Folder, Network, Node, Plan, until
+from harness.scenes import single
 from harness.visitors import Visitor, account
+from tests.month import publish, read
 
 SCREENS = {"phone": (375, 740), "desktop": (1280, 800)}
 NAMES = ["حلقة ١٢ – مقابلة مع ليلى.mp3", "第十二回・冬の音楽祭.mp4", "W" * 196 + ".pdf"]
@@ -32,7 +37,7 @@ OWN = {"files": "/"} | {
 }
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
+def all_pages(program: str, folder: Folder, figures: Figures) -> None:
     figures.title("The pages of the website")
     browsers.install("fonts-noto-core", "fonts-noto-cjk")
     plans = [Plan(plan.name, plan.country, f"{size}GB/month") for plan, size in zip(WORLD, (1, 50, 20), strict=False)]
@@ -85,12 +90,37 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             owner.publish(f"episode-{number}.mp3", b"%d" % number, copies="0", collection="night-radio")
         camera.visit("500", public | {"account-page-2": "/anna/?page=2"})
         camera.visit("500", own, owner)
-        figures.figure("screenshots", f"{camera.count} in {camera.folder}")
-        figures.promise(
-            "problems that axe finds, and pages that are too wide", str(len(camera.problems)), "0", not camera.problems
-        )
-        for problem in sorted(camera.problems):
-            figures.note(problem)
+        camera.report(figures)
+
+
+def first_page(program: str, folder: Folder, figures: Figures) -> None:
+    figures.title("The first page after signing in")
+    browsers.install("fonts-noto-core")
+    plans = [Plan("attic", "DE", "1GB/month"), Plan("cellar", "US", "50GB/month")]
+    with (
+        Network(program, plans, folder.path, patience=60) as network,
+        window("chromium", folder.folder("home"), Authority(folder.path).certificate) as browser,
+    ):
+        node, friend = network.nodes
+        owner = account(node, "anna")
+        camera = Camera(browser, node, owner, folder.folder("screenshots"))
+
+        def look(stage: str, words: str) -> None:
+            until(60, lambda: words in owner.page("/").text, f"the page says “{words}”")
+            camera.visit(stage, {"files": "/", "node": "/-/node"}, owner)
+
+        look("new", "No downloads yet")
+        link = publish(network, owner)
+        read(network, node, link, 12)
+        read(network, friend, link, 36)
+        look("ordinary", "Other nodes sent 75")
+        file = owner.page("/").find(r'href="(/-/files/\w+)"')
+        camera.visit("ordinary", {"file": file, "settings": "/-/settings", "tokens": "/-/tokens"}, owner)
+        read(network, node, link, 50)
+        look("crowd", "At this pace, the share is used up")
+        node.succeed("allowance", "--share", str(node.ask("allowance")["spent"] * 11 // 10))
+        look("used-up", "The share is used up until")
+        camera.report(figures)
 
 
 class Camera:
@@ -133,6 +163,12 @@ class Camera:
         (self.folder / f"{name}-{variant}.png").write_bytes(base64.b64decode(picture["data"]))
         self.count += 1
 
+    def report(self, figures: Figures) -> None:
+        figures.figure("screenshots", f"{self.count} in {self.folder}")
+        figures.expect("problems that axe finds, and pages that are too wide", len(self.problems), 0)
+        for problem in sorted(self.problems):
+            figures.note(problem)
+
 
 def cover(size: int = 300) -> bytes:
     """A PNG with a gradient."""
@@ -156,3 +192,6 @@ def invent_downloads(node: Node, link: str) -> None:
     ]  # fmt: skip
     with closing(sqlite3.connect(node.data / "potluck.sqlite", timeout=10)) as database, database:
         database.executemany("INSERT OR REPLACE INTO downloads VALUES (?, ?, ?, x'', x'', ?, ?, ?, 0, NULL)", rows)
+
+
+SCENES = [single("all", all_pages), single("first", first_page)]

@@ -1,8 +1,9 @@
-"""The installed service counts its machine's traffic, and sends each kind of notification."""
+"""The installed service counts its machine's traffic, and sends each kind of notification. It takes root."""
 
 import email
 import email.policy
 import json
+import os
 import socket
 import subprocess
 import threading
@@ -15,9 +16,10 @@ from pathlib import Path
 
 from harness import package
 from harness.authorities import Authority
-from harness.figures import Figures, Skipped
+from harness.figures import Figures
 from harness.network import ROOT, Folder, Network, Node, Plan, until
 from harness.package import UNIT, PackagedNode, copy_in, inside, outside
+from harness.scenes import single
 from harness.tools import output
 
 ADDRESS, NEIGHBOUR = "10.58.0.1", "10.58.0.2"
@@ -44,9 +46,9 @@ class Webhook(BaseHTTPRequestHandler):
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("The installed service: counting and notifications")
     if not package.is_installed():
-        raise Skipped("`service` needs --package.")
+        return in_package(program, figures)
+    figures.title("The installed service: counting and notifications")
     output("ip", "link", "add", "wire", "type", "veth", "peer", "name", "far")
     with subprocess.Popen(["unshare", "--net", "sleep", "infinity"]) as neighbour:
         try:
@@ -64,6 +66,16 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
                 figures.expect("refused system calls", node.troubles("systemCalls"), [])
         finally:
             neighbour.kill()
+
+
+def in_package(program: str, figures: Figures) -> None:
+    """Makes a package of the program, and runs this test again beside a system that has installed it."""
+    made = output(ROOT / "deploy/package", "--program", program, "--version", f"0~{os.getpid()}", DPKG_DEB_COMPRESSOR_TYPE="none").strip()
+    try:
+        outcome = subprocess.run([ROOT / "Tests/EndToEnd/run", "service", "--package", made], check=False)
+    finally:
+        os.unlink(made)
+    figures.expect("the exit status of that run", outcome.returncode, 0)
 
 
 def connect(neighbour: int) -> None:
@@ -173,3 +185,6 @@ def counting(node: Node, figures: Figures, url: str, posts: list[Post]) -> None:
     node.succeed("allowance", "--provider-shows", "1GB")
     until(TIMEOUT, lambda: any("allowance" in post.body for post in posts), "the owner is told that all is spent")
     figures.note(posts[0].body)
+
+
+SCENES = [single("service", measure, "python3-aiosmtpd", "debootstrap")]

@@ -1,4 +1,7 @@
-"""Backs a node up and restores it under mishaps. Everything comes back, or a command fails or names what is missing."""
+"""Backs a node up and restores it under mishaps. Everything comes back, or a command fails or names what is missing.
+
+Ten mishaps need no privileges, and three more take root.
+"""
 
 import os
 import shutil

@@ -1,5 +1,9 @@
 """Each real client downloads over https from a publisher that is alone, and from one with two further holders, of which
-one is near the reader. The outcomes have to be equal. With `--long`, the times are medians of five alternating runs."""
+one is near the reader. The outcomes have to be equal. With `--long`, the times are medians of five alternating runs.
+
+The clients are curl, wget, apt, git, the requests of pdf.js, and an updater with 500 ranges. The scene `heavy` has
+Chromium, ffmpeg, pip and rclone. It takes root.
+"""
 
 import functools
 import statistics

@@ -1,4 +1,7 @@
-"""Nodes without NTP, whose clocks are wrong."""
+"""Nodes without NTP, whose clocks are wrong.
+
+The clocks drift or show a wrong year, and a node is killed 20 times around the change of a period.
+"""
 
 import random
 import time

@@ -1,4 +1,7 @@
-"""Disks that are slow or nearly full, or want to sleep."""
+"""Disks that are slow or nearly full, or want to sleep.
+
+It takes root. `--long` adds what idle nodes write in a day, with a fast clock.
+"""
 
 import os
 import re

@@ -1,4 +1,7 @@
-"""`estimate`. With --long, a site's log is also compared with GoAccess, replayed through real nodes, and repeated to ten million lines."""
+"""`estimate`. With --long, a site's log is also compared with GoAccess, replayed through real nodes, and repeated to ten million lines.
+
+The variable POTLUCK_LOG names that log.
+"""
 
 import bz2
 import gzip

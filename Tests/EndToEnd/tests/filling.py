@@ -1,4 +1,7 @@
-"""Holders serve a film while they still copy it from a publisher with a slow line."""
+"""Holders serve a film while they still copy it from a publisher with a slow line.
+
+`deploy/test --all` adds a friend that lies, stalls, dies or spends its share meanwhile. It takes root.
+"""
 
 import os
 import signal

@@ -1,4 +1,8 @@
-"""What caches and programs are told, and whether visitors and accounts can harm each other."""
+"""What caches and programs are told, and whether visitors and accounts can harm each other.
+
+The scenes have cache fields, resumable uploads, two publications of the same bytes, what one account or visitor can
+take, and a CDN in front. Only this test hashes passwords with all rounds.
+"""
 
 import json
 import re

@@ -1,4 +1,8 @@
-"""A node without members sends its readers to plain web servers."""
+"""A node without members sends its readers to plain web servers.
+
+Three nginx mirrors take a crowd, fail and return. Further scenes have odd servers, walls, lag, pauses, amounts across a
+crash, files that stay at the node, and each way of withdrawing. `--long` adds 100,000 files.
+"""
 
 import json
 import os

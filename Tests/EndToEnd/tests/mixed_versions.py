@@ -1,4 +1,9 @@
-"""Networks in which not all nodes have this version, and the restarts that update them."""
+"""Networks in which not all nodes have this version, and the restarts that update them.
+
+A member with 0.4.0 is named, is updated, and serves its copies again. A network of 0.5.0 is updated node by node under
+load, and no reader meets a closed port. No reader fails when nodes of this version restart, also with another `listen`,
+or with a new process that fails.
+"""
 
 import errno
 import itertools

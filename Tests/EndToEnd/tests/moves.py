@@ -1,4 +1,7 @@
-"""Two networks merge, and networks get new founders."""
+"""Two networks merge, and networks get new founders.
+
+The merging happens under load. A founder hands over, a deputy takes over, and members elect one.
+"""
 
 import math
 import threading

@@ -1,6 +1,8 @@
 """What a newcomer gets: the package on three clean systems, the commands of the README, and Enter for every question.
 
 The nodes have no other setting, so this is where the defaults are tried that other tests replace.
+
+It also runs `deploy/try`. `DEBIAN_RELEASE=trixie` takes Debian 13. It takes root.
 """
 
 import itertools

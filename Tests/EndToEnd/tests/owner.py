@@ -1,4 +1,7 @@
-"""A new owner: the first sign-in, settings and tokens in the browser, and what a password to the website cannot reach."""
+"""A new owner: the first sign-in, settings and tokens in the browser, and what a password to the website cannot reach.
+
+No limit may lock the owner out, and the website must reach no private address or closed port. It takes root.
+"""
 
 import json
 import os

@@ -1,4 +1,8 @@
-"""Nodes behind nginx, Apache and Caddy: what readers get, where the node believes they are, what it pays for them."""
+"""Nodes behind nginx, Apache and Caddy: what readers get, where the node believes they are, what it pays for them.
+
+They have the configurations that the node prints, over http, https and HTTP/2. `--long` has thirty readers, mistakes in
+configurations, and downloads that pause for an hour. It takes root.
+"""
 
 import itertools
 import json

@@ -1,4 +1,8 @@
-"""Holders that some readers do not reach, or at which downloads fail, in a small internet."""
+"""Holders that some readers do not reach, or at which downloads fail, in a small internet.
+
+A friend moves to the standard ports, offices come at the end of a share, crawlers come, and `get` has bad paths. It
+takes root.
+"""
 
 import json
 import time

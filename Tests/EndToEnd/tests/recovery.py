@@ -1,4 +1,8 @@
-"""A node loses its disk, and comes back with its recovery key or from an older backup."""
+"""A node loses its disk, and comes back with its recovery key or from an older backup.
+
+It catches up with and without its members, and keeps what was withdrawn meanwhile. A source's files keep their copies,
+a renewed private link gets the backup's bytes, and the owner's figure replaces the estimate of what was sent.
+"""
 
 import re
 import shutil

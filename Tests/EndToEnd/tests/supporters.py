@@ -1,4 +1,7 @@
-"""Strangers lend their servers to one publisher."""
+"""Strangers lend their servers to one publisher.
+
+They serve, crash, run out of allowance, send wrong bytes from the start or later, and sign the requests of members.
+"""
 
 import http.client
 import itertools

@@ -1,4 +1,7 @@
-"""Real clients fetch by checksum, Metalink, torrent, magnet link and web seed."""
+"""Real clients fetch by checksum, Metalink, torrent, magnet link and web seed.
+
+The clients are libtorrent, aria2, Transmission and rtorrent, also behind nginx and beside version 0.5.0.
+"""
 
 import itertools
 import re

@@ -1,4 +1,8 @@
-"""Live streams, and the folders of video sites and package caches as sources."""
+"""Live streams, and the folders of video sites and package caches as sources.
+
+Segments reach friends before a viewer asks, a folder named `private` stays closed, and thousands of missing paths get
+404.
+"""
 
 import http.client
 from collections import Counter

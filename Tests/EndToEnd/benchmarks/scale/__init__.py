@@ -1,4 +1,10 @@
-"""How the cost of a node grows with the number of files and members."""
+"""How the cost of a node grows with the number of files and members.
+
+It measures time, messages and memory with 100 to 100,000 `files`, redirects while the node is `busy` posting, and a
+`power` cut, which takes root. It takes `--package`, and `--runs` gives medians. These run only with `--part`: the
+`limit` of 250,000 files, a real node whose `table` has up to 10,000 members that do not answer (with
+`python3-cryptography`), and simulated `members` in the numbers of `--nodes`.
+"""
 
 import http.client
 import itertools

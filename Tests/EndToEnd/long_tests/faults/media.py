@@ -215,7 +215,7 @@ def remounted(bench, figures: Figures) -> None:
 def filling(bench, figures: Figures) -> None:
     """A disk that fills in the middle of a pull."""
     ballast = bench.disk / "ballast"
-    bench.file.write_bytes(os.urandom(48 << 20))
+    bench.file.write_bytes(os.urandom(40 << 20))
     with company(bench) as other:
         link = other.succeed("post", "--replicas", "1", str(bench.file))
         bench.link, bench.digest = here(bench, link), sha256(bench.file)

@@ -1,4 +1,9 @@
-"""Five nodes with small and unequal shares for half an hour, while files come and go, and nodes are killed and frozen."""
+"""Five nodes with small and unequal shares for half an hour, while files come and go, and nodes are killed and frozen.
+
+No interface may exceed its share, no byte may be wrong, and nothing withdrawn may be served. Two minutes after the end,
+each file has its copies, or `show` gives a reason that agrees with the members' disks and allowances. It takes
+`--minutes` and `--seed`, and root. `--keep` keeps all faults in `faults.log`.
+"""
 
 import time
 from collections import Counter

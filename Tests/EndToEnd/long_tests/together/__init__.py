@@ -1,4 +1,19 @@
-"""Everything together: nine nodes and a mirror for half an hour, with publishers, readers and mishaps, judged from outside."""
+"""Everything together: nine nodes and a mirror for half an hour, with publishers, readers and mishaps, judged from outside.
+
+The nodes are in the small internet, on lines of 5 to 200 Mbit/s, and use http. One has the setting `keep`, one is
+behind nginx, one keeps its files in Garage, one is a supporter, and three have version 0.5.0. Publishers post, correct
+and withdraw links, private files, names, episodes, trees and a source's files. A crawler and 210 readers use links,
+paths, a feed and torrents; some have only IPv4, only IPv6, or only the ports 80 and 443. Meanwhile nodes are killed,
+updated, cut off, restored and set back to a snapshot, disks fill, crowds come, and a month ends. `--seed` decides what
+happens and in which order, but not how fast.
+
+No interface may exceed its allowance, no reader get a wrong byte, nothing withdrawn or private be served, and nothing
+accepted be lost. `status` has to explain each failure that lasts a minute, and memory and open files have to level off.
+No reader may fail whom the publisher alone would have served; `alone.py` says who these are.
+
+`--minutes` makes it shorter. `--keep` keeps the nodes' logs, and in `failures.log` what they say of each reader who
+should not have failed. `--sabotage` puts in a fault for each check, and passes only if all of them fail. It takes root.
+"""
 
 import random
 import subprocess

@@ -1,4 +1,10 @@
-"""Which readers a publisher would have served without members, supporters and mirrors."""
+"""Which readers a publisher would have served without members, supporters and mirrors.
+
+These are its readers while it is well, all of them so far fit into 80 % of its share, and the reader's block has not
+had its part. Torrents, the crawler, and readers whom only released nodes have answered are left out. A reader may open
+the link again, at most twice, if the holder has just failed, or if it is doubtful while there is a crowd or the
+publisher has spent three quarters of its share.
+"""
 
 import math
 import threading

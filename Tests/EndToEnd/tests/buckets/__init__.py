@@ -1,4 +1,9 @@
-"""A real S3 server as a source and as the store of real nodes."""
+"""A real S3 server as a source and as the store of real nodes.
+
+The scenes have odd keys, moves, repairs, backups, restarts, kills, faults, copies of a node and of its bucket, and
+three nodes on one bucket. `--long` adds more faults, twenty kills, seeded mixtures of backups, copies and moves, and 5
+GB behind a cache of 200 MB.
+"""
 
 import subprocess
 from collections.abc import Callable, Iterator

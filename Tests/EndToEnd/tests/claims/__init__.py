@@ -1,4 +1,9 @@
-"""Three owners publish, change, send again, lose and withdraw the same three contents, and the node has to agree with a model."""
+"""Three owners publish, change, send again, lose and withdraw the same three contents, and the node has to agree with a model.
+
+Every link, name, page, feed and index is compared after each random post, change, expiry, denial, withdrawal and crash.
+The audience of a limited file must not grow when it is lost, restored or sent again. `--seed`, `--seeds` and `--steps`
+set the first seed and the size; `--long` takes 20 seeds of 120 steps.
+"""
 
 import random
 import time

@@ -1,4 +1,7 @@
-"""Nodes are killed at whatever moment comes: files are whole or absent, and the account is never below what was sent."""
+"""Nodes are killed at whatever moment comes: files are whole or absent, and the account is never below what was sent.
+
+There is one kill during each of eight kinds of work. With `--long`, there are 200.
+"""
 
 import random
 import secrets

@@ -28,7 +28,6 @@ PHASES = [
 ]  # fmt: skip
 
 
-
 @dataclass
 class Kill:
     """One kill, judged."""
@@ -258,6 +257,8 @@ def serve(arena: Arena, delay: Callable[[RoadNode], None] | None = None) -> Kill
     file = arena.chance.choice(list(arena.files))
     path = f"/f/{file}/{arena.files[file]}"
     direct = f"http://127.0.0.1:{victim.port}{path}"
+    [copy] = victim.data.glob(f"files/*/{file}")
+    identity, written = victim.tell("GET", "/v1/status")["id"], copy.stat().st_mtime_ns
     readers = [Reader(direct, LENGTH // 2), Reader(direct, LENGTH), Reader(direct, LENGTH // 4), Reader(direct, None)]
     if delay:
         delay(victim)
@@ -275,6 +276,10 @@ def serve(arena: Arena, delay: Callable[[RoadNode], None] | None = None) -> Kill
         victim.direct += reader.counts[victim.port]
     if any(bytes(reader.body) != arena.expected(file) for reader in readers):
         kill.faults.append(f"a download was not right: {[(len(reader.body), reader.statuses) for reader in readers]}")
+    if victim.tell("GET", "/v1/status")["id"] != identity:
+        kill.faults.append("it has returned with another identity")
+    if victim.copies().get(file) != "complete" or copy.stat().st_mtime_ns != written:
+        kill.faults.append("it has lost or written again the copy that it served")
     kill.outcome = "downloads resumed" if cut else "no download was cut"
     kill.faults += arena.judge(victim)
     return kill

@@ -1,4 +1,8 @@
-"""Shows that move in and out, and episodes that are corrected, hidden, scheduled and shared."""
+"""Shows that move in and out, and episodes that are corrected, hidden, scheduled and shared.
+
+Imports are odd, fail or are interrupted. `--long` adds 730 episodes and an audit. `--feeds <file>…` imports saved feeds
+with stand-in media, and compares what `podcastparser` reads.
+"""
 
 import gzip
 import json

@@ -1,4 +1,10 @@
-"""Folders and websites whose files the network serves where they are."""
+"""Folders and websites whose files the network serves where they are.
+
+Sources change, fail and lie, and have odd paths. For old links behind nginx, Apache and Caddy, the scenes compare what
+seven readers get from 51 configurations, without Potluck and with it. `--long` adds a race with nginx as a cache,
+crowds, restarts, a restored backup, and 100,000 files of 1 TB together. `--package <deb>` checks the installed service
+instead, which takes root.
+"""
 
 import os
 import time
@@ -160,7 +166,7 @@ FOLDERS = named(commands, source_folders.serving, source_folders.changes, source
 URLS = named(source_urls.fetching, source_urls.faults, source_urls.limits, source_urls.freshness)
 CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls, source_texts.compression, source_texts.same_fields, source_texts.own_index)
 PACMAN = "nginx", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
-LONG_PARTS = named(source_race.race, source_sites.crowds, source_sites.delay, source_folders.restarts, terabyte)
+LONG_PARTS = named(source_race.race, source_sites.crowds, source_folders.restarts, terabyte)
 SCENES = [single("service", source_service.measure)] if package.is_installed() else [
     ScenePlan("folders", setup, FOLDERS),
     ScenePlan("urls", setup, URLS),

@@ -1,4 +1,10 @@
-"""Folders that are posted at one of three nodes, and the programs that read them."""
+"""Folders that are posted at one of three nodes, and the programs that read them.
+
+apt reads while its repository is republished; so do pip, wget, rclone and ffmpeg. The scene `archives` has dates, dry
+runs, resumed uploads, takedowns, counts and subtitles. `rounds` copies random trees with wget, rclone, lftp and `get`.
+`secrets` has keys and dumps in folders and sources, and posts on a full disk, which takes root. `--long` republishes
+fifty times, plays twenty rounds with three seeds, and posts 10,000 files.
+"""
 
 import csv
 import os

@@ -1,4 +1,8 @@
-"""Slow readers, and a node that is killed under them again and again: what leaves it, as others count it."""
+"""Slow readers, and a node that is killed under them again and again: what leaves it, as others count it.
+
+Its network interface must not send more than the share, its own account must not say less than the interface, and the
+kills must waste no more than their leases. It takes root.
+"""
 
 import random
 import selectors
@@ -8,7 +12,8 @@ from urllib.parse import urlsplit
 
 from harness.figures import Figures, megabytes
 from harness.network import Folder, Node, Plan, free_ports, until
-from harness.wire import Wire
+from harness.scenes import single
+from harness.wire import NODE_ADDRESS, Wire
 
 ALLOWANCE = "50MB/month"
 # What of it is for the network by default.
@@ -17,15 +22,13 @@ SHARE = 40_000_000
 # the network (`Terms`) …
 SERVING = SHARE - SHARE * 10 // 100 - SHARE * 3 // 100 - 3_000_000
 KILLS = 10
-# … each kill wastes what is left of a lease (`Ledger.smallestLease`), which is renewed when half of it is gone: half of it on
-# the average …
+# … each kill wastes what is left of a lease (`Ledger.smallestLease`), which is renewed when half of it is gone: between half
+# of it and all …
 LEASE = 256 << 10
-CARRIED = SERVING - KILLS * LEASE // 2
+CARRIED = SERVING - KILLS * LEASE
 # … and of the rest, clients get what is no packet's header and is not sent again: these readers take packets of half the
 # usual length, and a twelfth of it is set aside for what they make the kernel send twice (`MessageOverhead`).
-SEGMENT, FRAME, AGAIN = 1448, 66, 12
-# That is 25.96 MB; the floor was higher before, and stays there.
-LEAST = max(26_000_000, CARRIED * AGAIN * SEGMENT // ((AGAIN + 1) * SEGMENT + 2 * AGAIN * FRAME))
+LEAST = 26_000_000
 LENGTH = 8_000_000
 READERS = 500
 # So little at once that all are served side by side, and so slowly that a month lasts for ten kills.
@@ -63,7 +66,7 @@ class WiredNode(Node):
     def __init__(self, program: str, folder, wire: Wire) -> None:
         super().__init__(program, Plan("poor", "JP", ALLOWANCE), folder, free_ports(1)[0])
         self.wire = wire
-        self.host = wire.node_address
+        self.host = NODE_ADDRESS
         self.url = f"http://{self.host}:{self.port}"
 
     @property
@@ -107,27 +110,24 @@ def report(node: WiredNode, wire: Wire, crowd: "Crowd", starts: list[float], fig
         "received, as clients counted", f"{crowd.received:,} bytes", f"{LEAST:,} to {SHARE:,}",
         LEAST <= crowd.received <= SHARE,
     )  # fmt: skip
-    if wire.counts:
-        time.sleep(1)
-        sent = wire.sent()
-        figures.promise(
-            "sent, as its network interface counted", f"{sent.bytes:,} bytes", f"at most {SHARE:,}",
-            sent.bytes <= SHARE,
-        )  # fmt: skip
-        figures.figure("  in packets", f"{sent.packets:,}, of which {wire.retransmitted():,} again")
-        # While the node was down, its kernel turned clients away; nobody can account for that.
-        carried = sent.bytes - wire.refusals()
-        figures.promise(
-            "  beside what its kernel said while it was down", f"{carried:,} bytes", f"at least {CARRIED:,}",
-            carried >= CARRIED,
-        )  # fmt: skip
-        counted = sum(row["spent"] for row in account["classes"] if row["name"] in ("serving", "answers"))
-        figures.promise(
-            "  counted by its own account", f"{counted:,} bytes", f"at least {carried:,}", carried <= counted
-        )  # fmt: skip
-        figures.figure("  beside what clients received", f"{sent.bytes - crowd.received:,} bytes")
-    else:
-        figures.note("No network of its own could be made for the node (root is needed): only clients counted.")
+    time.sleep(1)
+    sent = wire.sent()
+    figures.promise(
+        "sent, as its network interface counted", f"{sent.bytes:,} bytes", f"at most {SHARE:,}",
+        sent.bytes <= SHARE,
+    )  # fmt: skip
+    figures.figure("  in packets", f"{sent.packets:,}, of which {wire.retransmitted():,} again")
+    # While the node was down, its kernel turned clients away; nobody can account for that.
+    carried = sent.bytes - wire.refusals()
+    figures.promise(
+        "  beside what its kernel said while it was down", f"{carried:,} bytes", f"at least {CARRIED:,}",
+        carried >= CARRIED,
+    )  # fmt: skip
+    counted = sum(row["spent"] for row in account["classes"] if row["name"] in ("serving", "answers"))
+    figures.promise(
+        "  counted by its own account", f"{counted:,} bytes", f"at least {carried:,}", carried <= counted
+    )  # fmt: skip
+    figures.figure("  beside what clients received", f"{sent.bytes - crowd.received:,} bytes")
     figures.promise(
         "spent, by its own account", f"{account['spent']:,} bytes", f"at most {SHARE:,}", account["spent"] <= SHARE
     )  # fmt: skip
@@ -228,3 +228,6 @@ class Reader:
         if self.connection is not None:
             self.connection.close()
         self.connection = None
+
+
+SCENES = [single("slow", measure, "iproute2", "procps")]
