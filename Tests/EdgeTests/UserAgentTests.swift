@@ -4,6 +4,8 @@ import Testing
 
 @testable import Edge
 
+/// Of the user agents that the Open Podcast Analytics Working Group has labelled, the rules leave out 95.4 % of the
+/// robots, and count 99.4 % of the apps. They are tuned to that list, and catch about half of other robots.
 @Suite("Telling robots from people")
 struct UserAgentTests {
     /// A list of the Open Podcast Analytics Working Group, beside the repository.

@@ -1,6 +1,10 @@
 """A small internet on three continents, with delay, loss, line speeds, CUBIC, NAT, firewalls, names and both address
 families. The addresses are from the ranges for documentation, unless a test chooses others.
 
+The hosts are network namespaces that have no way out. Round trips are 20 ms within Germany, the USA or Japan, and 120 to
+240 ms between them. Because of their addresses, nodes run with `--private`, `--trusted-proxies` and a country table of
+the test, and obtain no certificates themselves. All IPv4 readers of a country share one /24.
+
     with Internet(program, folder, loss=0.003) as internet:
         attic = internet.node("attic", internet.host("DE"), port=443)
         cellar = internet.node("cellar", internet.host("US", up=10), inviter=attic)

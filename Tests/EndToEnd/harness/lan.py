@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .figures import Broken
+from .installation import install
 from .network import ENVIRONMENT
 from .wire import enter, run
 
@@ -42,8 +43,9 @@ class Lan(AbstractContextManager):
         self, folder: Path, *names: str, domain: str = DOMAIN, shared: dict[str, tuple[str, ...]] | None = None,
         delegated: dict[str, tuple[str, ...]] | None = None,
     ) -> None:  # fmt: skip
-        if os.getuid() != 0 or not shutil.which("dnsmasq"):
-            raise Broken("network namespaces take root, and the name server Debian's package dnsmasq-base")
+        if os.getuid() != 0:
+            raise Broken("only root can make network namespaces; run this with sudo")
+        install("dnsmasq-base")
         self.folder = folder
         self.switch = f"potluck-switch-{os.getpid()}"
         self.stack = ExitStack()
