@@ -33,6 +33,8 @@ SENSITIVE_SCENES = {
     # A publisher measures its friends, and rightly keeps its readers from one that lacks processor time.
     ("clients", "light"), ("clients", "heavy"), ("reach", "broken_downloads"), ("newcomer", "package"),
 }  # fmt: skip
+# The sensitive ones have limits in seconds, or for the rate in each second.
+LONG_TIMINGS = dict.fromkeys(("limits", "players", "restart"), Timing.SENSITIVE) | {"losers": Timing.VIRTUAL}
 # In seconds.
 LONG_TIME_LIMIT = 4 * 3600
 
@@ -96,7 +98,7 @@ class Run:
         jobs = [
             Job(
                 f"long: {test}", [sys.executable, "Tests/EndToEnd/run", test, "--node", node],
-                Timing.VIRTUAL if test == "losers" else Timing.REAL, LONG_TIME_LIMIT,
+                LONG_TIMINGS.get(test, Timing.REAL), LONG_TIME_LIMIT,
             )
             for _, test, _ in pkgutil.iter_modules(["Tests/EndToEnd/long_tests"])
         ]  # fmt: skip

@@ -2,6 +2,7 @@
 
 import base64
 import http.client
+import itertools
 import multiprocessing
 import random
 import secrets
@@ -147,11 +148,12 @@ class Watch:
                     self.broken += 1
 
     def probes(self) -> None:
-        path = urlsplit(self.link).path
+        # One reader who asked so often would be taken for a loop, and refused.
+        path, readers = urlsplit(self.link).path, itertools.cycle(CountryTable().neighbourhoods("FR", 500))
         while (now := time.monotonic()) < self.end:
             connection = http.client.HTTPConnection("127.0.0.1", self.flooded.port, timeout=10)
             try:
-                connection.request("GET", path, headers={"X-Forwarded-For": "198.51.100.7"})
+                connection.request("GET", path, headers={"X-Forwarded-For": next(readers)})
                 is_redirect = connection.getresponse().status == 302
             except (OSError, http.client.HTTPException):
                 is_redirect = False

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from harness.clients import download
 from harness.figures import Figures, runs, seconds
-from harness.network import Folder, Network, Node, Plan, sha256
+from harness.network import Folder, Network, Node, Plan, sha256, until
 
 RESTARTS = 5
 CLIENTS = 500
@@ -48,7 +48,10 @@ def restart_busy(node: Node, link: str, digest: str, folder: Path, figures: Figu
     crowd = [Hammer(node.port, urlsplit(link).path) for _ in range(CLIENTS)]
     paths = [folder / str(number) for number in range(DOWNLOADS)]
     first = [threading.Thread(target=take, args=(link, path)) for path in paths]
-    for thread in [*first, *crowd]:
+    for thread in first:
+        thread.start()
+    until(20, lambda: all(path.exists() for path in paths), "all downloads are under way")
+    for thread in crowd:
         thread.start()
     time.sleep(2)
     status, away = stopped(node)

@@ -47,7 +47,9 @@ struct Stage: Sendable {
                 link: link.replacing(founder.node.url, with: $0.node.url),
                 address: try addresses.first(in: $0.node.plan.country))
         }
-        return try await readers.ask(questions).allSatisfy { $0.isRight(file) }
+        let failed = try await readers.ask(questions).filter { !$0.isRight(file) }
+        for answer in failed { figure("a reader has failed:", "\(answer.status) at \(answer.url)") }
+        return failed.isEmpty
     }
 }
 
