@@ -70,6 +70,22 @@ import Testing
         #expect(bench.catalogue.route(of: manifest.file) == nil)
     }
 
+    @Test func `does not hide another publisher's posting of the same bytes from a member that is not on the list`()
+        throws
+    {
+        let open = Sample.manifest(length: .mebibytes(1), publisher: friends[0]).posting
+        let trackers = bench(own: publisher).catalogue.trackers(of: open.file)
+        let own = try #require(others.first { !trackers.contains($0) })
+        let first = try #require(bench(own: own).catalogue.trackers(of: open.file).first)
+        var bench = bench(own: own)
+        bench.announce(manifest(audience: .named([])).posting, by: publisher)
+        let asked = bench.tell(.wanted(open.file)).calls
+        #expect(asked.map(\.to) == [first] && first != publisher)
+        let found = CatalogueAnswer.found([open], [HolderAnnouncement(file: open.file, holder: friends[0])], [])
+        for call in asked { bench.tell(.answered(call.id, .believed(found))) }
+        #expect(bench.catalogue.route(of: open.file)?.holders.map(\.id).contains(friends[0]) == true)
+    }
+
     @Test func `is taken back from all members when it was posted for all of them before`() throws {
         var bench = bench(own: publisher)
         for call in calls(post(manifest(audience: .network), &bench)) {

@@ -46,7 +46,9 @@ extension FileCatalogue {
     /// Asks the trackers, unless a look-up of the file is already under way.
     mutating func lookUp(_ file: FileID, isWanted: Bool) {
         guard lookUps[file] == nil else { return }
-        var all = trackers(of: file)
+        // A posting that keeps this node out does not choose its trackers, or any member could hide a file from it.
+        let isKeptOut = files[file]?.postings.isEmpty == false && !audience(of: file).permits(own)
+        var all = isWanted && isKeptOut ? members.trackers(of: file) : trackers(of: file)
         // If the withdrawn posting permitted only named holders, the file may since have been posted for the whole
         // network.
         if isWanted, files[file]?.postings.isEmpty ?? true, !withdrawals[file].isEmpty {
