@@ -94,8 +94,10 @@ struct DaemonClient: Sendable {
         return answer.status == 200 ? try value(of: answer) as [PostedView] : nil
     }
 
+    /// A search that is too long for a request finds all files.
     func files(matching search: FileSearch) async throws -> [FileView] {
-        try await tell(AdminAPI.Path.fileSearch, search)
+        let fits = try JSONEncoder().encode(search).count <= AdminAPI.requestBodyLimit
+        return try await fits ? tell(AdminAPI.Path.fileSearch, search) : ask(AdminAPI.Path.files)
     }
 
     /// Whether the files fit if those are stored already whose lengths the node knows. Only their bytes can show that.

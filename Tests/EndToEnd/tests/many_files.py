@@ -57,6 +57,10 @@ def archive(network: Network, folder: Path, figures: Figures) -> None:
     publisher.succeed("unpost", files[7].name, links[8])
     statuses = [Visitor(publisher).request("GET", urlsplit(link).path).status for link in links[7:10]]
     figures.expect("two are withdrawn", statuses, [410, 410, 200])
+    # These links are longer together than a request to the node.
+    publisher.succeed("unpost", *links[-300:])
+    statuses = [Visitor(publisher).request("GET", urlsplit(links[index]).path).status for index in (-301, -300, -1)]
+    figures.expect("three hundred more are withdrawn", statuses, [200, 410, 410])
 
 
 def odd_files(node: Node, folder: Path, figures: Figures) -> None:
