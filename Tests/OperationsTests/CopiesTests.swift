@@ -60,7 +60,8 @@ import Testing
         var facts = reading.facts
         facts.troubles = [Alert(kind: problem, sentence: "", since: Sample.noon)]
         let detail = try detail(NodeSnapshot(facts: facts, overlay: reading.overlay, usage: reading.usage))
-        #expect(detail.withoutCopy?.map(\.obstacle) == [obstacle, nil])
+        // Without requests, it cannot know whether the member that has no allowance has a copy.
+        #expect(detail.withoutCopy?.map(\.obstacle) == [obstacle, problem == .requests ? obstacle : nil])
         #expect(detail.withoutCopy?.contains(where: \.canFinish) == false)
     }
 

@@ -77,12 +77,13 @@ extension NodeSnapshot {
             view.state = .away
         } else if route?.isOutdated == true {
             view.obstacle = .outdated
+        } else if posting.publisher == facts.id, facts.troubles.contains(where: { $0.kind == .requests }) {
+            // The member may even have a copy that this node cannot learn of.
+            view.obstacle = .sourceRequests
         } else if let status, status.remaining.byteCount < posting.length {
             view.state = .noAllowance
         } else if let status, status.freeDisk.byteCount < posting.length {
             view.state = .noDisk
-        } else if posting.publisher == facts.id, facts.troubles.contains(where: { $0.kind == .requests }) {
-            view.obstacle = .sourceRequests
         } else if overlay.declinesRequests(member.id) {
             view.obstacle = .requests
         } else if route?.isSilent == true || route?.isUnreached == true {

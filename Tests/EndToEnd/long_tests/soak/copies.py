@@ -93,7 +93,9 @@ def judge(life: Life, figures: Figures) -> None:
             member: reason for member, reason in reasons.items()
             if not any(is_true(reason, file, identifier, member, words, facts) for facts in (before, after))
         }  # fmt: skip
-        if not min(wanted, len(holders & later)) <= detail["file"]["replicas"] <= len(holders | later):
+        # `show` says that it cannot exchange requests with these, so it need not know of their copies.
+        unknown = {member for member, reason in reasons.items() if reason in ("requests", "sourceRequests") and member not in untrue}
+        if not min(wanted, len(holders & later - unknown)) <= detail["file"]["replicas"] <= len(holders | later):
             outcome = MISCOUNTED
         elif len(holders) >= wanted:
             outcome = "files that have their copies"
