@@ -167,7 +167,7 @@ let package = Package(
 
         // The node.
         module("Workers", ["Library", "CLinux", logging]),
-        module("NodeSettings", ["Workers", "Drawing", yams]),
+        module("NodeSettings", ["Workers", "Drawing", logging, yams]),
         module("Runtime", ["NodeSettings", "Geography", "Certificates", "Console", "Website", lifecycle, logging]),
         .executableTarget(
             name: "node",

@@ -90,7 +90,7 @@ class Run:
         node = os.environ.setdefault("POTLUCK_NODE", str(built / "node"))
         os.environ.setdefault("POTLUCK_COUNTRIES", str(countries.write_excerpt(Path(".build/countries"))))
         jobs = [job for job in self.scripts(node) if self.only.search(job.name)]
-        return jobs + list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events", self.only)
+        return [*jobs, *list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events", self.only)]
 
     def long_jobs(self) -> list[Job]:
         with self.timed("build"):

@@ -118,12 +118,14 @@ class Watch:
 
     def __init__(self, network: Network, flooded: Node, link: str, digest: str, seconds: float) -> None:
         self.link, self.digest, self.flooded = link, digest, flooded
+        table = CountryTable()
+        # One reader who asked so often would be taken for a loop, and refused.
+        self.readers = itertools.cycle(table.neighbourhoods("FR", 500))
         self.end = time.monotonic() + seconds
         self.bytes = self.whole = self.broken = self.missed = 0
         self.delays: list[float] = []
         self.resident: list[int] = []
         self.lock = threading.Lock()
-        table = CountryTable()
         addresses = [table.first(country) for country in ("FR", "BR", "AU", "CA")[:DOWNLOADERS]]
         spent = {node: node.spent("overlay") for node in network.nodes}
         used = flooded.processor()
@@ -148,12 +150,11 @@ class Watch:
                     self.broken += 1
 
     def probes(self) -> None:
-        # One reader who asked so often would be taken for a loop, and refused.
-        path, readers = urlsplit(self.link).path, itertools.cycle(CountryTable().neighbourhoods("FR", 500))
+        path = urlsplit(self.link).path
         while (now := time.monotonic()) < self.end:
             connection = http.client.HTTPConnection("127.0.0.1", self.flooded.port, timeout=10)
             try:
-                connection.request("GET", path, headers={"X-Forwarded-For": next(readers)})
+                connection.request("GET", path, headers={"X-Forwarded-For": next(self.readers)})
                 is_redirect = connection.getresponse().status == 302
             except (OSError, http.client.HTTPException):
                 is_redirect = False
