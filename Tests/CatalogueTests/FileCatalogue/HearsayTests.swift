@@ -82,7 +82,7 @@ struct HearsayTests {
         #expect(test.bench.catalogue.ending(of: file) == nil)
         let actions = test.bench.tell(.wanted(file))
         let call = try #require(actions.calls.first { $0.request == .lookUp(file) })
-        #expect(call.to == test.bench.catalogue.trackers(of: file).first)
+        #expect(call.to == bench.catalogue.trackers(of: file).first)
         #expect(actions.outcomes.isEmpty)
         let told = test.bench.tell(.answered(call.id, .believed(truth)))
         #expect(told.last == .resolved(file, .settled))
