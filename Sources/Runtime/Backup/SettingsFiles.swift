@@ -31,7 +31,7 @@ struct SettingsFiles {
             gaps.append("The settings are not valid: \(error)")
         }
         if content(of: "uploads")?.isEmpty == false {
-            remarks.append("Unfinished uploads are not in the ")
+            remarks.append("Unfinished uploads are not in the backup.")
         }
         let paths = names.flatMap { name in content(of: name)?.map { "\(name)/\($0)" } ?? [name] }
         self.names = Set(paths).filter {
