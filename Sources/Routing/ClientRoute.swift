@@ -28,7 +28,8 @@ public struct ClientRoute: Equatable, Sendable {
     public internal(set) var callsWitness = false
     /// Whether running downloads make this one much slower than it could be, wherever it goes.
     var areLinesFull = false
-    /// Whether the chosen holder has not answered lately, or the client would be refused for lack of a suspected one.
+    /// Whether the chosen holder has not answered lately, the client would be refused for lack of a suspected one, or the
+    /// file may have holders that a posting for a list hides.
     public internal(set) var needsCheck = false
     /// The other candidates, if another node has sent a reader of this node's file here.
     var rivals: [NodeID] = []

@@ -10,13 +10,13 @@ extension HolderSelection {
     var route: ClientRoute {
         var route = ClientRoute(choice: choice)
         guard let chosen = options.first else {
-            route.needsCheck = exclusions.contains { $0.reason == .suspected }
+            route.needsCheck = isKnownFromList || exclusions.contains { $0.reason == .suspected }
             // These might have obtained a certificate by now.
             route.holdersToCheck = exclusions.filter { $0.reason == .withoutHTTPS }.prefix(Self.checkLimit).map(\.node)
             return route
         }
         route.holder = ClientRoute.Holder(id: id(of: chosen), reach: chosen.reach, position: chosen.position)
-        route.needsCheck = !chosen.isOwn && !isTrusted(chosen, at: now)
+        route.needsCheck = isKnownFromList || !chosen.isOwn && !isTrusted(chosen, at: now)
         route.holdersToCheck = holdersToCheck(isWaiting: route.needsCheck && !query.hasWaited)
         (route.canServeHere, route.isLastResort, route.callsWitness) = (canServeHere, isLastResort, callsWitness)
         route.isCounted =

@@ -40,6 +40,8 @@ struct HolderSelection {
     private let estimate: DownloadEstimate
     let own: NodeID
     let publisher: NodeID
+    /// Whether this node has no copy, and knows only postings for lists. Another posting may have other holders.
+    let isKnownFromList: Bool
     let now: Instant
     private let isRedirected: Bool
     private let isSmall: Bool
@@ -84,6 +86,7 @@ struct HolderSelection {
         (self.own, self.nodes) = (own, nodes)
         self.now = now
         publisher = file.publisher
+        isKnownFromList = file.own == .none && file.permittedServers != .network
         size = Router.size(of: query, in: file)
         estimate = DownloadEstimate(query, size: query.wantsAllParts ? file.length : size, length: file.length)
         (self.query, self.needsStandardPort) = (query, needsStandardPort)

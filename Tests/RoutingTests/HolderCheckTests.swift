@@ -22,6 +22,16 @@ struct HolderCheckTests {
         #expect(afterwards.candidates.map(\.lacks) == [nil, .answering, .answering, .answering, .answering])
     }
 
+    @Test(arguments: [0, 1])
+    func `a client waits for the trackers if this node knows the file only from a list`(holders: Int) {
+        func needsCheck(_ permitted: RoutingFile.PermittedServers) -> Bool {
+            let holders = nodes.suffix(holders).map { RoutingHolder(id: $0.id, isComplete: true) }
+            return Table.router([nodes[4]], file: Table.file(permittedServers: permitted, holders: holders))
+                .preview(Table.query(from: Table.berlin), at: Table.now).needsCheck
+        }
+        #expect(needsCheck(.named([nodes[4].id])) && !needsCheck(.network))
+    }
+
     @Test func `a holder that a client has come back from is checked while the client is sent to another`() {
         let router = Table.router(nodes)
         var query = Table.query(from: Table.berlin)

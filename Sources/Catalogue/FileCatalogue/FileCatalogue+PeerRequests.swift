@@ -6,7 +6,8 @@ extension FileCatalogue {
         switch request.value {
         case .announce(let announcements, let postings, let withdrawals):
             receive(request, announcements, postings, withdrawals, from: asker, id)
-        case .lookUp(let file):
+        case .lookUp(let asked):
+            let file = unveiled(asked)
             if files[file]?.revalidation == .notBegun, clock.isRunning { resumeAfterRestart(file) }
             answer(id, found(file, for: asker))
             if isUnsaved(file) { awaitDisk() }

@@ -29,7 +29,9 @@ extension FileCatalogue {
         guard let entry = files[file] else { return denied }
         guard entry.revalidation == nil else { return nil }
         guard !entry.isUnconfirmed else { return denied }
-        return snapshot(entry)
+        let availability = snapshot(entry)
+        if case .ended? = availability, !trackersToCrossCheck(file).isEmpty { return denied }
+        return availability
     }
 
     /// The state of the file according to this entry, even if the trackers have yet to be asked about the file.

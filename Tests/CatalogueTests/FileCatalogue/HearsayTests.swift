@@ -94,6 +94,68 @@ struct HearsayTests {
         #expect(test.bench.tell(.wanted(file)) == [.resolved(file, .settled)])
     }
 
+    /// Mallory posts the file for this node alone, which makes the two its trackers.
+    mutating func flatter(isOver: Bool = false) throws {
+        let expires = isOver ? WallTime(milliseconds: Sample.wall.milliseconds + 1000) : nil
+        bench.ask(.announce([says(Self.mallory)], [try lie(.named([Self.own]), expires: expires)]), from: Self.mallory)
+        bench.wait(.seconds(120))
+    }
+
+    /// A reader comes. The file's trackers answer for themselves, and Mallory for its posting.
+    /// - Returns: the questions to others than Mallory.
+    mutating func read(from trackers: inout [NodeID: CatalogueHarness]) throws -> [CatalogueRequest] {
+        var (actions, questions) = (bench.tell(.wanted(file)), [CatalogueRequest]())
+        while let call = actions.calls.first(where: { if case .lookUp = $0.request { true } else { false } }) {
+            #expect(actions.outcomes.isEmpty)
+            let answer = trackers[call.to]?.answer(call.request, from: Self.own)
+            if call.to != Self.mallory { questions.append(call.request) }
+            let lie = CatalogueAnswer.found([try lie(.named([Self.own]))], [says(Self.mallory)])
+            actions = bench.tell(.answered(call.id, .believed(answer ?? lie)))
+        }
+        #expect(actions.last == .resolved(file, .settled))
+        #expect(
+            actions.calls.allSatisfy {
+                bench.catalogue.route(of: file)?.audience.permits($0.to) == true || $0.to == Self.mallory
+            })
+        return questions
+    }
+
+    func trackers(knowingTheFile: Bool) -> [NodeID: CatalogueHarness] {
+        let all = Self.members + [Sample.facts(Self.own)]
+        let ids = CatalogueHarness(own: Self.own, members: Self.members).catalogue.trackers(of: file)
+        return Dictionary(
+            uniqueKeysWithValues: ids.map { id in
+                var tracker = CatalogueHarness(own: id, members: all.filter { $0.id != id })
+                if knowingTheFile { tracker.announce(manifest.posting, by: Self.publisher) }
+                return (id, tracker)
+            })
+    }
+
+    @Test(arguments: [false, true])
+    func `hides nothing where it is posted for this node alone`(isOver: Bool) throws {
+        var (test, trackers) = (self, trackers(knowingTheFile: true))
+        try test.flatter(isOver: isOver)
+        #expect(test.bench.catalogue.ending(of: file) == nil)
+        #expect(try test.read(from: &trackers).count == 1)
+        let route = try #require(test.bench.catalogue.route(of: file))
+        #expect(route.posting == manifest.posting)
+        #expect(route.holders.contains(FileRoute.Holder(id: Self.publisher, isComplete: true)))
+    }
+
+    @Test
+    func `for a list is not given away to the network's trackers, who are asked again in five minutes`() throws {
+        var (test, trackers) = (self, trackers(knowingTheFile: false))
+        try test.flatter()
+        let questions = try test.read(from: &trackers)
+        #expect(questions.count == 3 && !questions.contains(.lookUp(file)))
+        #expect(test.bench.catalogue.route(of: file)?.posting.publisher == Self.mallory)
+        trackers = test.trackers(knowingTheFile: true)
+        #expect(try test.read(from: &trackers).isEmpty)
+        test.bench.wait(constants.longestNegativeLifetime)
+        #expect(try test.read(from: &trackers).count == 1)
+        #expect(test.bench.catalogue.route(of: file)?.posting == manifest.posting)
+    }
+
     @Test
     func `keeps its place behind the trackers' when there are as many postings as may be, each once`() throws {
         var test = self

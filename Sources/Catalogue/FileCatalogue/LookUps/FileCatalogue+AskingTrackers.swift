@@ -19,7 +19,7 @@ extension FileCatalogue {
             for tracker in inquiries.keys.sorted() { inquiries[tracker]?.hurry(file) }
         } else if snapshot(of: file) != nil {
             markRouteChanged(file)
-            resolve(file)
+            if !awaitCrossCheck(of: file) { resolve(file) }
         } else if let failure = lookUps.failure(of: file), failure.until > now {
             resolve(file, failure.wasAnswered ? .settled : .postponed(failure.until - now))
         } else if lookUps[file] != nil {
@@ -57,12 +57,15 @@ extension FileCatalogue {
         if file.isPrivate, files[file]?.postings.isEmpty ?? true {
             all = Array(OrderedSet(circles.flatMap { members.trackers(of: file, among: .named($0.nodes)) } + all))
         }
+        let outsiders = isWanted ? trackersToCrossCheck(file) : []
+        all = outsiders + all
         // Trackers that currently do not answer over HTTP are asked last.
         let trackers = all.filter { $0 != own && !isSilent($0) } + all.filter { $0 != own && isSilent($0) }
         lookUps[file] = LookUp(
             waiting: trackers.reversed(), began: now, isTracker: all.contains(own) && !isSubstitute(own, of: file),
             wasAnswered: trackers.isEmpty,
-            isFrugal: isWanted && lookUps.isBudgetLow(at: now), isWanted: isWanted, included: all)
+            isFrugal: isWanted && lookUps.isBudgetLow(at: now), isWanted: isWanted, included: all,
+            outsiders: outsiders)
         askNextTracker(file)
     }
 
@@ -80,7 +83,7 @@ extension FileCatalogue {
         }
         lookUps[file]?.underWay += 1
         if lookUp.isWanted { lookUps.noteQuestion(at: now) }
-        let id = call(.lookUp(file), .lookUp(file), to: tracker)
+        let id = call(.lookUp(lookUp.outsiders.contains(tracker) ? file.veiled : file), .lookUp(file), to: tracker)
         lookUps[file]?.calls.append(id)
         timers.add(.hedge(file), at: now + Constants.hedgeDelay)
         if lookUp.waiting.count == 1 { timers.add(.hedge(file), at: max(now, lookUp.began + LookUp.trackerPatience)) }
@@ -100,6 +103,7 @@ extension FileCatalogue {
         lookUps[file]?.underWay -= 1
         if answer == nil, !hasWithdrawn(file, tracker) { lookUps[file]?.silent += 1 }
         noteWithdrawals(in: answer, of: file)
+        let isOutsider = lookUps[file]?.outsiders.contains(tracker) == true
         let withdrawals = lookUps[file]?.withdrawals ?? []
         if let answer, case .found(let postings, let announcements, _) = answer.value,
             postings.contains(where: { posting in
@@ -117,6 +121,8 @@ extension FileCatalogue {
                 let standing = postings.filter { posting in !withdrawals.contains { $0.value.voids(posting) } }
                 for posting in standing { insert(answer.part { _ in posting }, into: file) }
             }
+            // What the list's members have said is only hearsay now.
+            if isOutsider { files[file]?.awaitsTrackers = true }
             self.noteWithdrawals(withdrawals, of: file)
             take(postings.map { posting in answer.part { _ in posting } }, of: file)
             lookUps[file]?.wasAnswered = true
@@ -139,8 +145,8 @@ extension FileCatalogue {
             endLookUp(file)
         } else {
             switch answer?.value {
-            // A substitute knows only the files that were handed off to it.
-            case .unknown where isSubstitute(tracker, of: file): break
+            // A substitute knows only the files that were handed off to it, and an outsider is not meant to know this one.
+            case .unknown where isOutsider || isSubstitute(tracker, of: file): break
             case .unknown:
                 lookUps[file]?.wasAnswered = true
                 lookUps[file]?.ignorant.append(tracker)
@@ -190,6 +196,7 @@ extension FileCatalogue {
         for call in lookUp.calls { _ = calls.end(call) }
         if files[file]?.isUnconfirmed == true { noteWithdrawals(lookUp.withdrawals, of: file) }
         stopAwaitingTrackers(of: file)
+        if !lookUp.outsiders.isEmpty { endCrossCheck(of: file) }
         let doubts = lookUps.failure(of: file)?.doubts ?? 0
         let isDoubtful = isWithdrawalKnown && lookUp.silent > 0 && doubts < Constants.inconclusiveLookUpLimit
         let isNothing = files[file]?.postings.isEmpty ?? true

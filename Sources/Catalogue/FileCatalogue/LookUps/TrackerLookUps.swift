@@ -29,6 +29,8 @@ struct LookUp: Sendable {
     var isFound = false
     /// The trackers that were asked or wait to be asked.
     var included: [NodeID]
+    /// The trackers that must not learn the file's ID.
+    let outsiders: [NodeID]
 
     /// How long a client waits for the third tracker if two trackers do not know the file. The time counts from the
     /// start of the look-up.
@@ -72,6 +74,8 @@ struct TrackerLookUps: Sendable {
     private var underWay: [FileID: LookUp] = [:]
     /// The failed look-ups by file, the oldest first.
     private var failures: OrderedDictionary<FileID, Failure> = [:]
+    /// Until when the cross-check of each file is believed, the oldest first.
+    private var crossChecks: OrderedDictionary<FileID, Instant> = [:]
     /// The rate limit for look-ups that find nothing.
     private var budget = TokenBucket()
     /// The questions to trackers for all look-ups of readers, whatever they find.
@@ -122,6 +126,16 @@ struct TrackerLookUps: Sendable {
     mutating func giveBack() { budget.giveBack(Constants.failedLookUpBudget) }
 
     func isBudgetLow(at now: Instant) -> Bool { budget.isLow(Constants.failedLookUpBudget, at: now) }
+
+    // MARK: Cross-checks
+
+    func isCrossChecked(_ file: FileID, at now: Instant) -> Bool { crossChecks[file].map { now < $0 } ?? false }
+
+    mutating func noteCrossCheck(of file: FileID, until: Instant) {
+        crossChecks[file] = nil
+        crossChecks[file] = until
+        if crossChecks.count > limits.failedLookUps { crossChecks.removeFirst() }
+    }
 
     // MARK: Failures
 

@@ -50,6 +50,17 @@ public struct FileEntries: Sendable {
         slots.ids(after: last, limit: limit) { wanted.isEmpty || marks(of: $1).isSuperset(of: wanted) }
     }
 
+    /// The first files whose IDs have this word as their first 64 bits.
+    func ids(beginningWith prefix: UInt64, limit: Int) -> [FileID] {
+        var ids: [FileID] = []
+        slots.visit(after: FileID(Bytes32(prefix, 0, 0, 0))) { file, _ in
+            guard file.bytes.words.0 == prefix, ids.count < limit else { return false }
+            ids.append(file)
+            return true
+        }
+        return ids
+    }
+
     /// Goes through the files of which the member is a party, without unpacking them, until `body` returns false.
     func visitFiles(
         inCommonWith member: NodeID, after last: FileID? = nil, within prefixes: ClosedRange<UInt64> = 0 ... .max,
