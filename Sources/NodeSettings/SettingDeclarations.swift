@@ -146,8 +146,7 @@ public struct SettingDeclarations: Sendable {
             $0.share.asLimit
         },
         "How much of the allowance is for the network; the rest stays yours. Potluck never sends more than this. One "
-            + "reader gets at most a quarter of what is left, or the same file twice if that is more. Default: 80 % of "
-            + "the allowance.")
+            + "reader gets only a part of it. Default: 80 % of the allowance.")
 
     public let keep: Setting<ByteCount?> = Setting(
         "keep", example: "auto",

@@ -17,6 +17,7 @@ import Testing
         .catalogue(.lookUp(file)), .catalogue(.pieces(file)), .introduce([]), .introduce([], wantsTable: false),
         .prove(nonce: Bytes32(1, 1, 1, 1), by: card),
         .callBack(card), .rules(.compare(digest: 7)), .rules(.exchange([], wanted: [8, 9])),
+        .batch([.manifest(file), .pieces(file)]),
     ]
     private static let answers: [PeerAnswer] = [
         .catalogue(.unknown), .catalogue(.noted), .table([]),
@@ -24,7 +25,7 @@ import Testing
         .dialBack(
             DialBackResult(url: .answered, endpoints: [DialBackResult.EndpointResult(card.endpoints[0], .silent)])),
         .dialBack(DialBackResult(url: .untried, endpoints: [], newer: card)), .rules(.same), .rules(.held([7, 8])),
-        .rules(.statements([])),
+        .rules(.statements([])), .batch([.unknown, .noted]),
     ]
 
     @Test(arguments: requests)

@@ -2,9 +2,14 @@ public import Primitives
 
 /// The table of requests between nodes, which `PeerClient` and the public server both follow. The raw value ends the path.
 ///
-/// A new request needs a case with its rules, a `PeerMessage`, and a branch in Edge's `PeerResponder`, which reaches Runtime through
-/// `EdgeServices`. `PeerClient.ask` sends it, and older nodes refuse it (`CallFailure.olderNode`). `PeerRequestKindTests` and the fuzz
-/// tests' `WireForms` list all. One that the overlay answers is a case of `PeerRequest` instead, whose switches lead to the rest.
+/// Each new request needs a case with its rules, and a row in `PeerRequestKindTests`. Older nodes refuse it (`CallFailure.olderNode`).
+/// The rest depends on who answers it:
+///
+/// - A service of Runtime. Add a `PeerMessage`, a branch in Edge's `PeerResponder`, which reaches Runtime through `EdgeServices`, and
+///   a sample in the fuzz tests' `WireForms`. `PeerClient.ask` sends it. The simulator does not know such requests.
+/// - The overlay, also in the simulator. Add a case to `PeerRequest`, whose `name` is the raw value here, and one to `PeerAnswer`. The
+///   compiler then points to each switch, but not to the two decoders, which need a new tag. `VirtualNetwork+Calls` repeats who may
+///   ask. Samples go into `PeerRequestTests` and the fuzz tests' `Samples`.
 public enum PeerRequestKind: String, CaseIterable, Sendable {
     // The body of these is a `PeerRequest`.
     case announce, lookup, offer, manifest, pieces, confirm, demand, compare, batch, audit, introduce, prove

@@ -460,7 +460,7 @@ def trespassing(scene: Scene) -> None:
     scene.post(anna, "secret.mp3", "--private", "--wait")
     carl = scene.add("carl", anna.succeed("invite", "--supporter", "--account", "show"))
     until(TIMEOUT, lambda: serves(carl, link, content), "the supporter serves the file")
-    names = "announce", "look-up", "offer", "manifest", "rules", "certificate-check", "file-report", "file-budget", "index", "arrivals"
+    names = "announce", "lookup", "offer", "manifest", "rules", "certificate-check", "file-report", "file-budget", "index", "arrivals"
     files = [file["id"] for file in anna.ask("list") if file["name"] != "talk.mp3"]
     for node in nodes:
         sender = Messenger(key_of(carl), node)

@@ -142,7 +142,7 @@ enum Samples {
         catalogueRequests.map(PeerRequest.catalogue) + [
             .introduce(news), .introduce(news, wantsTable: false),
             .prove(nonce: .zero, by: memberCard), .callBack(memberCard), .rules(.compare(digest: 7)),
-            .rules(.exchange(networkStatements, wanted: [8])),
+            .rules(.exchange(networkStatements, wanted: [8])), .batch([.manifest(file), .pieces(file)]),
         ] + (audit.map { [.audit($0)] } ?? [])
     static let audit = AuditRequest(
         posting: postings[0],
@@ -157,7 +157,7 @@ enum Samples {
                     url: .silent,
                     endpoints: [DialBackResult.EndpointResult(Endpoint(address: .v4(1), port: 2), .answered)])),
             .dialBack(DialBackResult(url: .untried, endpoints: [], newer: memberCard)), .rules(.same),
-            .rules(.held([7, 8])), .rules(.statements(networkStatements)),
+            .rules(.held([7, 8])), .rules(.statements(networkStatements)), .batch([.unknown, .noted]),
         ]
 
     static let invite = Invite(
