@@ -12,7 +12,9 @@ import Testing
     /// With this variable, the nodes have their real limits, and so many files are withdrawn.
     private static let realCount = ProcessInfo.processInfo.environment["POTLUCK_WITHDRAWALS"].flatMap { Int($0) }
 
-    private func network(seed: UInt64, keepsLists: Bool = true, filesPerStep: Int = 16) -> VirtualNetwork {
+    private func network(seed: UInt64, nodes: Int = 5, keepsLists: Bool = true, filesPerStep: Int = 16)
+        -> VirtualNetwork
+    {
         var conditions = VirtualNetworkSettings()
         conditions.exchangesStatements = true
         if Self.realCount == nil {
@@ -24,7 +26,7 @@ import Testing
                 conditions.catalogueLimits.unpacked = 20
             }
         }
-        return VirtualNetwork.settled(5, seed: seed, conditions: conditions) { _ in .gigabytes(100) }
+        return VirtualNetwork.settled(nodes, seed: seed, conditions: conditions) { _ in .gigabytes(100) }
     }
 
     private func post(_ count: Int, copies: UInt8, in network: inout VirtualNetwork) -> [FileID] {
@@ -113,6 +115,25 @@ import Testing
         network.post(.kibibytes(1), on: 0)
         network.run(for: .seconds(5))
         #expect(statementsSent(in: network) > 0)
+        #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
+    }
+
+    @Test(arguments: [[0, 1, 2, 3], [3, 2, 1, 0], [2, 0, 3, 1]])
+    func `nothing is copied when all nodes start in turn, and the first takes the others for dead`(order: [Int]) {
+        var network = network(seed: 2, nodes: 4)
+        let files = post(40, copies: 2, in: &network)
+        let holders = files.map(network.holders)
+        network.isLogging = true
+        for node in order { network.crash(node) }
+        for node in order {
+            network.start(node)
+            network.run(for: .seconds(60))
+        }
+        network.run(for: .seconds(900))
+        // Without the publisher, holders have to confirm their copies.
+        if order[0] == 0 { #expect(statementsSent(in: network) == 0) }
+        #expect(files.map(network.holders) == holders)
+        #expect(files.allSatisfy { network.askEverywhere(for: $0).allSatisfy(\.isServed) })
         #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
     }
 

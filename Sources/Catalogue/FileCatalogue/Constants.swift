@@ -78,7 +78,7 @@ extension FileCatalogue {
         /// wait for about ten minutes.
         public static let returnPatience = Duration.seconds(600)
         /// If at least this many complete copies remain, including the publisher's, a dead holder is replaced only
-        /// after `returnPatience`.
+        /// after `returnPatience`. With many files, it always is.
         public static let safeCopies = 2
         /// How long a member that accepted an offer may take to announce that it fetches the file.
         public static let acceptancePatience = Duration.seconds(30)

@@ -131,12 +131,12 @@ extension FileCatalogue {
         timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
     }
 
-    /// Whether some of the trackers are away and probably restarting, while another still answers. New ones would have to
-    /// be told of many files, only to forget them a minute later.
+    /// Whether some of the trackers are away and probably restarting, while another still answers or no member does. New
+    /// ones would have to be told of many files, only to forget them a minute later.
     func isWorthWaiting(for trackers: [NodeID]) -> Bool {
         guard holderLists.areKept else { return false }
         let absent = trackers.filter { !members.isAlive($0) }
-        return !absent.isEmpty && absent.count < trackers.count
+        return !absent.isEmpty && (absent.count < trackers.count || members.isOnlyOneAlive(own))
             && absent.allSatisfy { members[$0].map { now < $0.since + Constants.returnPatience } == true }
     }
 

@@ -157,11 +157,10 @@ extension FileCatalogue {
     }
 
     /// How many absent holders still count as copies, because they are expected back and enough other holders have the
-    /// file in the meantime.
+    /// file in the meantime. With many files they count in any case, since a short absence must not cost a copy of an archive.
     private func awaited(_ posting: Posting, _ entry: FileEntry, _ holders: [FileEntry.ReceivedAnnouncement]) -> Int {
-        guard holders.count(where: { $0.isWhole && isBelieved($0.holder, of: entry) }) >= Constants.safeCopies else {
-            return 0
-        }
+        let whole = holders.count { $0.isWhole && isBelieved($0.holder, of: entry) }
+        guard hasManyFiles || whole >= Constants.safeCopies else { return 0 }
         return entry.heard.count { heard in
             isExpected(heard, at: now) && !entry.isPublisher(heard.holder)
                 && posting.audience.permits(heard.holder) && isUsable(heard.holder, of: entry)
