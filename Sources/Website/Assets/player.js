@@ -155,7 +155,11 @@
             await Promise.race([abortIfHoldersAnswer(search), headStart]);
         }
         const found = await findHolder(search.signal);
-        if (found && !player.error) await pause(SLOW_LINE_FACTOR * (found.milliseconds - FAST_SAMPLE_MILLISECONDS));
+        if (found && !player.error && found.milliseconds > FAST_SAMPLE_MILLISECONDS) {
+            await pause(SLOW_LINE_FACTOR * (found.milliseconds - FAST_SAMPLE_MILLISECONDS));
+            // The reader's line may have gone down meanwhile.
+            if (search.signal.aborted || !await sendsSample(found.holder, limitedRequest().signal, 1)) search.abort();
+        }
         if (found && !search.signal.aborted) {
             if (seemsUnplayable) unplayableAttempts++;
             loadFrom(found.holder);
