@@ -53,6 +53,8 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         held = {network.ids[holder["node"]["id"]] for holder in origin.holders(link)}
         flooded = next(node for node in network.nodes if node not in held)
         link = link.replace(origin.url, flooded.url)
+        # Otherwise so many downloads would bring it a copy.
+        flooded.succeed("allowance", "--lend", "off")
 
         figures.note(f"the flooded node is {flooded.name}, which has no copy; the flood begins after {BEFORE:.0f} s")
         calm = Watch(network, flooded, link, digest, BEFORE)
@@ -62,6 +64,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             flood.stop()
         # The machine has other things to do, too, now more and now less of them.
         later = Watch(network, flooded, link, digest, BEFORE)
+        figures.expect("the flooded node still has no copy", flooded in {network.ids[each["node"]["id"]] for each in origin.holders(link)}, False)
         report((calm, storm, later), flood, door, network, flooded, figures)
 
 

@@ -1,11 +1,13 @@
 """A node is stopped and started while a crowd hammers it: how long it is away, and what that costs."""
 
+import asyncio
 import http.client
+import re
 import signal
 import threading
 import time
 from collections import Counter
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -15,6 +17,8 @@ from harness.network import Folder, Network, Node, Plan, sha256, until
 
 RESTARTS = 5
 CLIENTS = 500
+# The seconds between two requests of one client.
+PAUSE = 0.2
 # Downloads that a restart finds under way, so slow that none of them ends before it.
 DOWNLOADS = 20
 BYTES_PER_SECOND = 1 << 20
@@ -45,14 +49,13 @@ def restart_idle(node: Node, figures: Figures) -> None:
 
 
 def restart_busy(node: Node, link: str, digest: str, folder: Path, figures: Figures) -> None:
-    crowd = [Hammer(node.port, urlsplit(link).path) for _ in range(CLIENTS)]
+    crowd = Crowd(node.port, urlsplit(link).path)
     paths = [folder / str(number) for number in range(DOWNLOADS)]
     first = [threading.Thread(target=take, args=(link, path)) for path in paths]
     for thread in first:
         thread.start()
     until(20, lambda: all(path.exists() for path in paths), "all downloads are under way")
-    for thread in crowd:
-        thread.start()
+    crowd.start()
     time.sleep(2)
     status, away = stopped(node)
     figures.promise("busy: exit status", str(status), "0", status == 0)
@@ -74,11 +77,9 @@ def restart_busy(node: Node, link: str, digest: str, folder: Path, figures: Figu
     again = sum(answer.bytes for answer in resumed) + had - DOWNLOADS * LENGTH
     figures.promise("  bytes of them sent twice", f"{again:,}", "none", again == 0)
     figures.figure("  got by them until then, and by its account", f"{had:,} and {sent:,} bytes")
-    for thread in crowd:
-        thread.ends = True
-    for thread in crowd:
-        thread.join()
-    got = sum((thread.answers for thread in crowd), Counter()).most_common()
+    crowd.ends = True
+    crowd.join()
+    got = crowd.answers.most_common()
     figures.figure("  what the crowd got", ", ".join(f"{count:,} × {answer}" for answer, count in got))
 
 
@@ -112,25 +113,39 @@ def take(link: str, path: Path) -> None:
     download(link, into=path, bytes_per_second=BYTES_PER_SECOND)
 
 
-class Hammer(threading.Thread):
-    """Asks for the file's first bytes, over connections that stay as long as the node lets them."""
+class Crowd(threading.Thread):
+    """Clients that ask for the file's first bytes, over connections that stay as long as the node lets them.
+
+    They share one thread. With a thread for each, this program would mostly wait for its own interpreter.
+    """
 
     def __init__(self, port: int, target: str) -> None:
         super().__init__(daemon=True)
         self.port = port
-        self.target = target
+        self.request = f"GET {target} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nRange: bytes=0-99\r\n\r\n".encode()
         self.answers: Counter[str] = Counter()
         self.ends = False
 
     def run(self) -> None:
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=10)
+        async def all_clients() -> None:
+            await asyncio.gather(*(self.client() for _ in range(CLIENTS)))
+
+        asyncio.run(all_clients())
+
+    async def client(self) -> None:
         while not self.ends:
             try:
-                connection.request("GET", self.target, headers={"Range": "bytes=0-99"})
-                response = connection.getresponse()
-                response.read()
-                self.answers[str(response.status)] += 1
-            except (OSError, http.client.HTTPException):
-                connection.close()
+                await self.ask_while_connected()
+            except (OSError, EOFError):
                 self.answers["nothing, tried again"] += 1
-            time.sleep(0.2)
+                await asyncio.sleep(PAUSE)
+
+    async def ask_while_connected(self) -> None:
+        reader, writer = await asyncio.open_connection("127.0.0.1", self.port)
+        with closing(writer):
+            while not self.ends:
+                writer.write(self.request)
+                head = await reader.readuntil(b"\r\n\r\n")
+                await reader.readexactly(int(re.search(rb"(?i)content-length: (\d+)", head)[1]))
+                self.answers[head.split()[1].decode()] += 1
+                await asyncio.sleep(PAUSE)

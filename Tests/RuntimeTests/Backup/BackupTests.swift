@@ -35,6 +35,17 @@ import Testing
         return try #require(FileHandle(forReadingAtPath: file))
     }
 
+    @Test func `say that they lack unfinished uploads`() throws {
+        defer { try? FileManager.default.removeItem(at: folder) }
+        _ = try makeNode()
+        try Data().write(to: URL(filePath: path("backup.tar")))
+        let target = try #require(FileHandle(forWritingAtPath: path("backup.tar")))
+        func remarks() throws -> [String] { try LocalNode.backUp(path("old"), to: target).remarks }
+        let before = try remarks()
+        try FileManager.default.createDirectory(atPath: path("old/uploads/1"), withIntermediateDirectories: true)
+        #expect(try remarks() == before + ["Unfinished uploads are not in the backup."])
+    }
+
     @Test func `keep the identity and the settings`() throws {
         defer { try? FileManager.default.removeItem(at: folder) }
         let id = try makeNode()

@@ -110,10 +110,11 @@ def judge(life: Life, figures: Figures) -> None:
             outcome = f"files with {'too few copies' if holders else 'no copy'}, truly: {', '.join(sorted(set(reasons.values())))}"
         outcomes[outcome] += 1
         if outcome in FAULTS:
+            views = {node.name: node.command("show", identifier).stdout for node in life.nodes}
             life.fault(outcome, (
                 f"{file.name} ({identifier[:8]}) of {file.publisher.name}: {len(file.versions[-1])} bytes, {file.reads} readers, "
                 f"--replicas {file.replicas}, {time.monotonic() - file.posted_at:.0f} s old, at {sorted(holders)}; "
-                f"`show` says “{words}”; untrue: {untrue}"
+                f"`show` says “{words}”; untrue: {untrue}; the nodes say: {views}"
             ))  # fmt: skip
     figures.figure("live files", str(len(shown)))
     for outcome in sorted(outcomes.keys() - set(FAULTS)):
