@@ -47,8 +47,6 @@ extension MemberFacts {
             // The member's copies are replaced at once.
             case .banned: (false, Instant.zero - FileCatalogue.Constants.returnPatience)
             }
-        // A member that is away cannot prove its URL, and its copies count as those of any absent holder.
-        let isUnproven = isUnproven && member.condition == .alive
         self.init(
             id: card.nodeID, isAlive: isAlive, place: card.place, remaining: remaining ?? .zero,
             freeDisk: status?.freeDisk.byteCount ?? .zero, since: since, isUnproven: isUnproven,

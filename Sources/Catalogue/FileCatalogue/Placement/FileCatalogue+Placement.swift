@@ -162,8 +162,10 @@ extension FileCatalogue {
         let whole = holders.count { $0.isWhole && isBelieved($0.holder, of: entry) }
         guard hasManyFiles || whole >= Constants.safeCopies else { return 0 }
         return entry.heard.count { heard in
-            isExpected(heard, at: now) && !entry.isPublisher(heard.holder)
-                && posting.audience.permits(heard.holder) && isUsable(heard.holder, of: entry)
+            // A holder that has been away since this node's start could not prove its URL.
+            let isExcused = hasManyFiles && members[heard.holder]?.isUnproven == true
+            return isExpected(heard, at: now) && !entry.isPublisher(heard.holder)
+                && posting.audience.permits(heard.holder) && (isExcused || isUsable(heard.holder, of: entry))
         }
     }
 
